@@ -2,7 +2,7 @@
 //! acknowledged messages.
 
 use crate::lab::{LONG, Lab, Sender, kill_9, poll, until};
-use rocketmq_agent::rocketmq::remoting::Broker;
+use rocketmq_agent::rocketmq::remoting::{Broker, OutgoingMessage};
 use rocketmq_agent_domain::{
     health::{
         report::{HostReport, InstanceReport},
@@ -180,12 +180,17 @@ pub fn a_lost_partner_ends_a_drain_and_a_restarted_agent_resumes_it(lab: &mut La
         agent.kill_9();
         agent.start();
     };
-    until(ROLL_OUT, "the master is drained for its slave", || {
-        phase(lab, "vm1", "broker-a", Verb::Lend) == Some(Phase::Drained)
-    });
+    let lends = |lab: &Lab, host: &str, name: &str| {
+        until(ROLL_OUT, "it is drained for its slave", || phase(lab, host, name, Verb::Lend) == Some(Phase::Drained));
+    };
+    lends(lab, "vm1", "broker-a");
     restart_agent(lab, "vm1");
     let drains = |lab: &Lab, host: &str, name: &str, broker: &Broker| {
-        until(ROLL_OUT, "it drains", || phase(lab, host, name, Verb::Renew) == Some(Phase::Draining));
+        until(ROLL_OUT, "it drains", || {
+            // Without a client that ignores the routes, the master's own drain would end at once.
+            let _ = lab.wait(broker.send(OutgoingMessage::new(name, 0, "late")));
+            phase(lab, host, name, Verb::Renew) == Some(Phase::Draining)
+        });
         until(LONG, "its permission is taken", || permission(lab, broker) == "4");
     };
     drains(lab, "vm1", "broker-a", &a);
@@ -202,6 +207,7 @@ pub fn a_lost_partner_ends_a_drain_and_a_restarted_agent_resumes_it(lab: &mut La
         phase(lab, "vm1", "broker-b", Verb::Renew) == Some(Phase::MasterDrains)
     });
     restart_agent(lab, "vm1");
+    lends(lab, "vm2", "broker-b");
     drains(lab, "vm2", "broker-b", &b);
     restart_agent(lab, "vm2");
     follow(lab, |_| {});

@@ -8,30 +8,29 @@ use crate::{
     real::{LONG, until},
     vm::Vm,
 };
-use rocketmq_agent::rocketmq::remoting::NameServer;
 use std::{
     fs,
     path::PathBuf,
     time::{Duration, Instant},
 };
 
-const INSTANCES: [&str; 3] = ["namesrv", "broker-a", "broker-b"];
+pub const INSTANCES: [&str; 3] = ["namesrv", "broker-a", "broker-b"];
 
-fn row(what: &str, agent: &str, beside: &str, ratio: &str, target: &str) {
+pub fn row(what: &str, agent: &str, beside: &str, ratio: &str, target: &str) {
     println!("ROW\t{what}\t{agent}\t{beside}\t{ratio}\t{target}");
 }
 
-fn number(variable: &str, default: u32) -> u32 {
+pub fn number(variable: &str, default: u32) -> u32 {
     std::env::var(variable).map_or(default, |text| text.parse().unwrap())
 }
 
-fn median(mut values: Vec<f64>) -> f64 {
+pub fn median(mut values: Vec<f64>) -> f64 {
     values.sort_by(f64::total_cmp);
     values[values.len() / 2]
 }
 
 /// Writes units as guides show them, which start the same JVMs as the agent's units.
-fn write_by_hand(vm: &Vm) {
+pub fn write_by_hand(vm: &Vm) {
     for instance in INSTANCES {
         let unit = vm.read(&format!("etc/systemd/system/rocketmq-{instance}.service"));
         let lines = |keys: &[&str]| {
@@ -51,22 +50,7 @@ fn write_by_hand(vm: &Vm) {
     vm.ok(&["systemctl", "daemon-reload"]);
 }
 
-/// Returns the time until four brokers are registered, in seconds.
-fn until_registered(lab: &Lab) -> f64 {
-    let began = Instant::now();
-    until(LONG, "four brokers are registered", || {
-        lab.namesrvs.iter().all(|namesrv| {
-            let namesrv = NameServer::new(&lab.client, namesrv.to_string(), Duration::from_secs(1));
-            let info = lab.wait(namesrv.cluster_info());
-            info.is_ok_and(|info| {
-                ["broker-a", "broker-b"].iter().all(|group| [0, 1].iter().all(|id| info.address(group, *id).is_some()))
-            })
-        })
-    });
-    began.elapsed().as_secs_f64()
-}
-
-fn everywhere(lab: &Lab, verb: &[&str], units: &[String]) {
+pub fn everywhere(lab: &Lab, verb: &[&str], units: &[String]) {
     std::thread::scope(|scope| {
         for vm in &lab.vms {
             let command: Vec<&str> =
@@ -74,39 +58,6 @@ fn everywhere(lab: &Lab, verb: &[&str], units: &[String]) {
             scope.spawn(move || vm.ok(&command));
         }
     });
-}
-
-pub fn start_up_beside_units_written_by_hand(lab: &mut Lab) {
-    let own: Vec<String> = INSTANCES.iter().map(|name| format!("rocketmq-{name}")).collect();
-    let by_hand: Vec<String> = INSTANCES.iter().map(|name| format!("hand-{name}")).collect();
-    lab.vms.iter().for_each(write_by_hand);
-    let agent = ["rocketmq-agent".to_owned()];
-    let (mut agents, mut hands) = (Vec::new(), Vec::new());
-    // The agent's service must be included, because the agent alone would not restart units stopped by a person.
-    let by_agent = [&agent[..], &own].concat();
-    for round in 0..number("ROUNDS", 5) {
-        let mut turns = [(&by_hand, &mut hands), (&by_agent, &mut agents)];
-        // Take turns, because the first measurement changes the machine for the second.
-        turns.rotate_left(round as usize % 2);
-        for (units, times) in turns {
-            everywhere(lab, &["stop"], &[&by_agent[..], &by_hand].concat());
-            everywhere(lab, &["start", "--no-block"], units);
-            times.push(until_registered(lab));
-        }
-    }
-    everywhere(lab, &["stop"], &by_hand);
-    everywhere(lab, &["start", "--no-block"], &by_agent);
-    lab.until_ready();
-    println!("  agent {agents:.1?}, by hand {hands:.1?}");
-    let (agent, hand) = (median(agents), median(hands));
-    let ratio = format!("{:.2}", agent / hand);
-    row(
-        "start to four registered brokers",
-        &format!("{agent:.1} s"),
-        &format!("by hand {hand:.1} s"),
-        &ratio,
-        "<= 1.1",
-    );
 }
 
 /// Returns the file that lists the processes of a unit. It changes immediately.

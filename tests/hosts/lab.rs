@@ -1,6 +1,6 @@
 //! The hosts of a test on this machine, and the network switch between them.
 
-use crate::real::{DATA_KEY, NO_TIMERS, RunningCluster, SHORT_LIVED, runner::Cluster, with_idle_brokers, zip};
+use crate::real::{DATA_KEY, IDLE, NO_TIMERS, RunningCluster, SHORT_LIVED, runner::Cluster, with_idle_brokers, zip};
 use crate::vm::{self, Vm, run};
 use std::{fs, net::Ipv4Addr, ops::Deref, path::PathBuf};
 
@@ -71,6 +71,13 @@ impl Lab {
         let file = fs::read_to_string(self.cluster_file()).unwrap();
         fs::write(self.cluster_file(), file.replace("sync = \"strict\"", "sync = \"available\"")).unwrap();
         self
+    }
+
+    /// Leaves out the options and keys that make tests cheap, and lets the agents roll changes out.
+    pub fn without_shortcuts(self) -> Self {
+        let file = fs::read_to_string(self.cluster_file()).unwrap().replace(SHORT_LIVED, "").replace(IDLE, "");
+        fs::write(self.cluster_file(), file).unwrap();
+        self.that_go_on_alone().with_sections("[rollout]\nrestart = \"auto\"\n")
     }
 
     /// Lets slaves stand in for lost masters.

@@ -66,6 +66,15 @@ pub fn more() -> Vec<Suite<Lab>> {
             ],
         },
         Suite {
+            name: "day-two",
+            lab: || Lab::new("bookworm", "5.5.0", "2m-2s-sync", &["vm1", "vm2"]).without_shortcuts(),
+            claims: claims![Lab:
+                bring_up::the_package_and_one_file_bring_up_four_brokers_in_sync,
+                wake_up::a_wake_up_that_was_interrupted_is_finished,
+                bring_up::stopping_the_hosts_leaves_no_abort_file,
+            ],
+        },
+        Suite {
             name: "bare-hosts",
             lab: || Lab::new("bookworm", "5.5.0", "2m-2s-sync", &["vm1", "vm2"]),
             claims: claims![Lab:

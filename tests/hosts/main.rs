@@ -16,6 +16,7 @@ mod disks;
 mod doctor;
 mod faults;
 mod given_up;
+mod in_sync;
 mod joining;
 mod lab;
 mod longer;
@@ -36,6 +37,7 @@ mod services;
 mod several;
 mod upgraded;
 mod vm;
+mod wake_up;
 mod watcher;
 
 use lab::Lab;
@@ -94,17 +96,28 @@ fn suites() -> Vec<Suite<Lab>> {
 
 /// Measurements without assertions, for `make bench`.
 fn bench() -> Vec<Suite<Lab>> {
-    vec![Suite {
-        name: "bench",
-        lab: || Lab::new("bookworm", "5.5.0", "2m-2s-sync", &["vm1", "vm2"]),
-        claims: claims![Lab:
-            bring_up::the_package_and_one_file_bring_up_four_brokers_in_sync,
-            bench::start_up_beside_units_written_by_hand,
-            bench::restart_beside_units_written_by_hand,
-            bench::an_idle_agent,
-            bring_up::stopping_the_hosts_leaves_no_abort_file,
-        ],
-    }]
+    vec![
+        Suite {
+            name: "bench",
+            lab: || Lab::new("bookworm", "5.5.0", "2m-2s-sync", &["vm1", "vm2"]),
+            claims: claims![Lab:
+                bring_up::the_package_and_one_file_bring_up_four_brokers_in_sync,
+                bench::restart_beside_units_written_by_hand,
+                bench::an_idle_agent,
+                bring_up::stopping_the_hosts_leaves_no_abort_file,
+            ],
+        },
+        Suite {
+            name: "in-sync",
+            lab: || Lab::new("bookworm", "5.5.0", "2m-2s-sync", &["vm1", "vm2"]).without_shortcuts(),
+            claims: claims![Lab:
+                bring_up::the_package_and_one_file_bring_up_four_brokers_in_sync,
+                in_sync::starts_and_kills_beside_units_written_by_hand,
+                in_sync::a_rolling_restart_under_load,
+                bring_up::stopping_the_hosts_leaves_no_abort_file,
+            ],
+        },
+    ]
 }
 
 fn main() -> ExitCode {
@@ -127,7 +140,7 @@ fn main() -> ExitCode {
     }
     lab::plug_in_switch();
     // Selected by the suite's name or by part of a claim's name. No test has such a name.
-    let measured = ["bench", "start_up_beside", "restart_beside", "idle_agent"];
+    let measured = ["bench", "in-sync", "starts_and_kills", "rolling_restart", "restart_beside", "idle_agent"];
     let asked = |wanted: &[&str]| std::env::args().any(|argument| wanted.contains(&&*argument));
     runner::run(
         "hosts",

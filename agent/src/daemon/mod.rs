@@ -42,7 +42,7 @@ use crate::{
     store::{copies, elected, master_tables},
     supervise::{self, Backend, Supervisor, systemd},
     sync::{Cuts, Joins, RemoteReports},
-    tasks::{acting, agreement, declared, lost_hosts, new_masters, notify as tell, online, probe, rollout},
+    tasks::{acting, agreement, declared, lost_hosts, new_masters, notify as tell, online, probe, rollout, wake_up},
 };
 use rocketmq_agent_domain::{
     desired::Desired,
@@ -175,7 +175,9 @@ impl Daemon {
         copies::spawn(followers.desired.subscribe(), account);
         elected::spawn(followers.desired.subscribe(), account);
         master_tables::spawn(followers.desired.subscribe());
-        let (services, rounds, has_master) = probe::spawn(followers.desired.subscribe(), pids.subscribe());
+        let changed = probe::Changed::default();
+        let (services, rounds, has_master) =
+            probe::spawn(followers.desired.subscribe(), pids.subscribe(), changed.clone());
         let book = synced.as_ref().map(|synced| Arc::clone(&synced.handle.book));
         let agreement =
             agreement::spawn(followers.desired.subscribe(), services.clone(), rounds.clone(), book, account);
@@ -185,9 +187,10 @@ impl Daemon {
         let (peers, seen) = (Arc::clone(&followers.peers), report.subscribe());
         tell::spawn(settings.notify_file.clone(), &settings.state_dir, peers, seen);
         lost_hosts::spawn(followers.online.subscribe(), rounds.clone());
+        wake_up::spawn(followers.online.subscribe(), services.clone(), rounds.clone());
         online::spawn(followers.online.subscribe(), services.clone(), rounds, reports.clone());
         let (state_dir, aim) = (settings.state_dir.clone(), followers.rollout.subscribe());
-        let rollout = rollout::spawn(state_dir, aim, report.subscribe(), ordered, reports);
+        let rollout = rollout::spawn(state_dir, aim, report.subscribe(), ordered, reports, changed);
         let alive = {
             let (heartbeat, notify) = (Arc::clone(&heartbeat), Arc::clone(&notify));
             Box::new(move || {

@@ -11,3 +11,4 @@ pub mod notify;
 pub mod online;
 pub mod probe;
 pub mod rollout;
+pub mod wake_up;

@@ -51,9 +51,10 @@ const SOON: Duration = Duration::from_secs(3);
 /// How long a master of a group that elects it reaches nobody before it refuses messages.
 const CUT_OFF: Duration = Duration::from_secs(10);
 /// How often a broker is made to register, until it helps.
-const INTRODUCTIONS: u8 = 3;
-/// The pause between two of them. A slave tries its master's replication port once in 5 s (`DefaultHAClient`, 5.5.0).
-const BETWEEN_INTRODUCTIONS: Duration = Duration::from_secs(6);
+const INTRODUCTIONS: u8 = 6;
+/// The pause between two of them. A broker registers only with NameServers that it has reached, and tries the others
+/// every 3 s (`NettyRemotingClient.scanAvailableNameSrv`, 5.5.0).
+const BETWEEN_INTRODUCTIONS: Duration = Duration::from_secs(2);
 
 /// What running brokers should have, and who else is in the cluster.
 #[derive(Debug)]

@@ -6,7 +6,7 @@ mod orders;
 
 pub use orders::{ByHand, Order, Progress, Wanted};
 
-use super::rollout::orders::Orders;
+use super::{probe, rollout::orders::Orders};
 use crate::{
     host::{
         clock,
@@ -94,6 +94,7 @@ pub fn spawn(
     report: watch::Receiver<Option<Arc<HostReport>>>,
     orders: mpsc::Receiver<Order>,
     reports: Option<Arc<RemoteReports>>,
+    changed: probe::Changed,
 ) -> watch::Receiver<Turns> {
     let path = state_dir.join("rollout.json");
     let record = read(&path).and_then(resumed);
@@ -108,7 +109,7 @@ pub fn spawn(
     // Accept only answers made after this agent announced its turn.
     let peers = peers.with_patience(Patience { fresh: Duration::ZERO, ..Patience::default() });
     let (client, orders, looked) = (Client::new(TIMEOUT), (orders, Orders::default()), Instant::now());
-    let task = Task { path, record, turns, peers, slaves, looked, client, heard: BTreeMap::new(), orders };
+    let task = Task { path, record, turns, peers, slaves, looked, client, heard: BTreeMap::new(), orders, changed };
     tokio::spawn(task.run(goals, report));
     seen
 }
@@ -126,6 +127,7 @@ struct Task {
     heard: BTreeMap<HostName, (Timestamp, Instant)>,
     /// The channel of new orders, and the orders being followed.
     orders: (mpsc::Receiver<Order>, Orders),
+    changed: probe::Changed,
 }
 
 impl Task {
@@ -154,8 +156,12 @@ impl Task {
             let is_pending = own.instances.iter().any(|it| it.restart_pending);
             let is_asked = self.record.is_none() && self.is_asked(&goal).await;
             if self.record.is_some() || !self.orders.1.is_empty() || is_pending || is_asked {
+                let before = self.record.as_ref().map(|it| it.phase);
                 self.step(&goal, &own, is_asked).await;
-                time::sleep(PAUSE).await;
+                // A new phase waits only until the report shows it.
+                if self.record.as_ref().is_none_or(|it| Some(it.phase) == before) {
+                    time::sleep(PAUSE).await;
+                }
                 continue;
             }
             self.publish(BTreeMap::new());
@@ -230,6 +236,7 @@ impl Task {
                 Act::Give => &record.permission,
             };
             self.permit(record, value).await;
+            self.changed.notify_one();
         }
     }
 

@@ -44,12 +44,7 @@ pub(super) fn drain(mut record: Record, seen: &InstanceReport, facts: &Facts<'_>
             return (Some(record), Act::Nothing, Some(health::finding::CONFIG_UNKNOWN.with(&[("why", why)])));
         }
     }
-    let puts = seen.figures.get(PUTS).copied();
-    record.puts = match (record.puts, puts) {
-        (Some((before, since)), Some(now)) if before == now => Some((before, since)),
-        (_, Some(now)) => Some((now, facts.now)),
-        (_, None) => None,
-    };
+    count_puts(&mut record, seen, facts);
     let drained = facts.now.since(record.since);
     let is_still = record.puts.is_some_and(|(_, since)| facts.now.since(since) >= STILL);
     let waits = if drained < ROUTES_AGE {
@@ -67,6 +62,16 @@ pub(super) fn drain(mut record: Record, seen: &InstanceReport, facts: &Facts<'_>
         return (Some(record.to(next, facts.now)), Act::Nothing, None);
     };
     (Some(record), Act::Nothing, Some(waits.with(&[])))
+}
+
+/// Notes since when a master has stored no message.
+pub(super) fn count_puts(record: &mut Record, seen: &InstanceReport, facts: &Facts<'_>) {
+    let puts = seen.figures.get(PUTS).copied();
+    record.puts = match (record.puts, puts) {
+        (Some((before, since)), Some(now)) if before == now => Some((before, since)),
+        (_, Some(now)) => Some((now, facts.now)),
+        (_, None) => None,
+    };
 }
 
 /// Has another master elected, and waits until all members of the group are in sync again. A master that was drained

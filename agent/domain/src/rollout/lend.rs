@@ -6,7 +6,7 @@
 
 use super::{
     Seat,
-    drain::{ROUTES_AGE, drain},
+    drain::{ROUTES_AGE, count_puts, drain},
     finding,
     gate::{host_obstacle, instance_of, obstacle},
     record::{Act, Facts, Next, Record},
@@ -62,7 +62,7 @@ pub(super) fn master<'f>(name: &InstanceName, facts: &'f Facts<'_>) -> Option<&'
 }
 
 /// Takes one step with a master that drains for its slave.
-pub(super) fn go_on(record: Record, seen: &InstanceReport, facts: &Facts<'_>) -> Next {
+pub(super) fn go_on(mut record: Record, seen: &InstanceReport, facts: &Facts<'_>) -> Next {
     let slave = slave(&record.instance, facts);
     let is_same_process = seen.pid == Some(record.pid) && seen.state != State::Stopping;
     let is_late = facts.now.since(record.since) > LONGEST_LOAN;
@@ -79,11 +79,12 @@ pub(super) fn go_on(record: Record, seen: &InstanceReport, facts: &Facts<'_>) ->
             drain(record, seen, facts)
         }
         Phase::Drained if is_same_process && !is_late && !may_write(slave, seen) => {
+            count_puts(&mut record, seen, facts);
             (Some(record), Act::Nothing, Some(finding::DRAINING_LENT.with(&[])))
         }
         Phase::Drained if is_same_process && slave == Slave::Rests && may_follow(&record, seen, facts) => {
             let since = Timestamp(facts.now.0.saturating_sub(ROUTES_AGE.as_millis() as u64));
-            let record = Record { verb: Verb::Renew, phase: Phase::Draining, since, puts: None, asked: None, ..record };
+            let record = Record { verb: Verb::Renew, phase: Phase::Draining, since, ..record };
             (Some(record), Act::Nothing, None)
         }
         _ => (Some(record.to(Phase::Restoring, facts.now)), Act::Nothing, None),

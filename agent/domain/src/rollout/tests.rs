@@ -188,6 +188,7 @@ fn a_partner_that_dies_during_the_drain_ends_it_and_the_permission_comes_back() 
     }
     let slave = world.agents[1].truth.instances.iter_mut().find(|it| it.instance.as_str() == "broker-a").unwrap();
     slave.state = State::NotReady;
+    world.publish(1);
     for _ in 0..20 {
         world.everybody_in_turn();
     }

@@ -112,7 +112,16 @@ impl Broker {
                 version: Line::excerpt(&runtime.version),
             });
         }
-        let body: HaBody = self.endpoint.read(Request::new(request)).await?;
+        self.ha_status_of_5().await
+    }
+
+    /// Does the same for a broker that is known to be of 5.x. This costs it far less than its statistics, for which it
+    /// counts the whole timer wheel.
+    ///
+    /// # Errors
+    /// Those of [`Client::call`], and [`RemotingError::Malformed`].
+    pub async fn ha_status_of_5(&self) -> Result<HaStatus, RemotingError> {
+        let body: HaBody = self.endpoint.read(Request::new(RequestCode::GetBrokerHaStatus)).await?;
         Ok(body.into())
     }
 

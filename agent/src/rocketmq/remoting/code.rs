@@ -46,6 +46,8 @@ pub enum RequestCode {
     UpdateNamesrvConfig = 318,
     /// Reads the effective configuration of a NameServer.
     GetNamesrvConfig = 319,
+    /// Tells a slave the lowest brokerId of its group, from 5.0.0 on.
+    NotifyMinBrokerIdChange = 905,
     /// Reads a broker's replication state, from 5.0.0 on.
     GetBrokerHaStatus = 907,
     /// Orders the election of a master (leader of the controllers).
@@ -94,6 +96,7 @@ impl RequestCode {
             Self::SendMessageV2 => "SEND_MESSAGE_V2",
             Self::UpdateNamesrvConfig => "UPDATE_NAMESRV_CONFIG",
             Self::GetNamesrvConfig => "GET_NAMESRV_CONFIG",
+            Self::NotifyMinBrokerIdChange => "NOTIFY_MIN_BROKER_ID_CHANGE",
             Self::GetBrokerHaStatus => "GET_BROKER_HA_STATUS",
             Self::ControllerElectMaster => "CONTROLLER_ELECT_MASTER",
             Self::ControllerGetMetadataInfo => "CONTROLLER_GET_METADATA_INFO",

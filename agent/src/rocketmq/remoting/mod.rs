@@ -57,6 +57,7 @@ mod stored_message;
 mod subscription_group;
 mod topic;
 mod user;
+mod wake_up;
 
 pub use broker::{Broker, offsets_of};
 pub use client::{Client, Request};
@@ -76,3 +77,4 @@ pub use stored_message::StoredMessage;
 pub use subscription_group::{SubscriptionGroup, groups_of};
 pub use topic::{TopicConfig, topics_of};
 pub use user::{User, UserRights};
+pub use wake_up::{HA_HEARTBEAT, WakeUp};

@@ -16,7 +16,7 @@ use crate::{
     host::{machine, web},
     rocketmq::{
         acl,
-        remoting::{Broker, Client, ClusterInfo, SyncState},
+        remoting::{Broker, Client, ClusterInfo, HA_HEARTBEAT, SyncState, WakeUp},
     },
     supervise::sockets::Sockets,
     tasks::disk_gate,
@@ -99,7 +99,8 @@ impl Asker {
         let views = &namesrvs.views;
         let running = desired.instances.iter().filter_map(|i| Some((i, *pids.get(&i.launch.instance)?)));
         let running: Vec<(&Instance, u32)> = running.collect();
-        let ha = self.replication(&running);
+        let mut ha = self.replication(&running);
+        self.settle(&running, &mut ha).await;
         let asked = running.iter().map(|(instance, pid)| async {
             if instance.launch.role == Role::Namesrv {
                 return self.namesrv(instance, *pid, desired, &namesrvs, &controllers).await;
@@ -170,6 +171,19 @@ impl Asker {
         found
     }
 
+    /// Ends the settling of new connections over which the master already replicates.
+    async fn settle(&mut self, running: &[(&Instance, u32)], ha: &mut BTreeMap<InstanceName, Vec<Fact<HaConnection>>>) {
+        for (instance, _) in running {
+            let name = &instance.launch.instance;
+            let (Some(seen), Some(all)) = (ha.get_mut(name), self.replication.get_mut(name)) else { continue };
+            if seen.contains(&Fact::Known(HaConnection::Settling)) && pairs::have_reported(&self.client, instance).await
+            {
+                let settling = seen.iter_mut().zip(all).filter(|(it, _)| **it == Fact::Known(HaConnection::Settling));
+                settling.for_each(|(seen, replication)| *seen = replication.settled());
+            }
+        }
+    }
+
     async fn one(
         &self,
         instance: &Instance,
@@ -201,7 +215,7 @@ impl Asker {
                     Ok(config) => {
                         let live: BTreeSet<&str> = expected.live.keys().map(|key| key.name()).collect();
                         let is_ours = |key: &String| {
-                            [PERMISSION, send_fence::KEY.name()].contains(&key.as_str())
+                            [PERMISSION, HA_HEARTBEAT, send_fence::KEY.name()].contains(&key.as_str())
                                 || expected.config.contains_key(key)
                                 || live.contains(key.as_str())
                         };
@@ -339,6 +353,7 @@ fn agrees(config: &BTreeMap<String, String>, expected: &ExpectedBroker) -> bool 
     let is_its_own =
         expected.config.contains_key(PERMISSION) || config.get(PERMISSION).is_none_or(|permission| permission == "6");
     is_its_own
+        && WakeUp::of(config) != WakeUp::Unfinished
         && !send_fence::says_so(config)
         && expected.config.iter().all(|(key, wanted)| config.get(key) == Some(wanted))
         && expected.live.iter().all(|(key, wanted)| config.get(key.name()).is_none_or(|found| found == wanted))

@@ -27,7 +27,10 @@ use std::{
     sync::Arc,
     time::Duration,
 };
-use tokio::{sync::watch, time};
+use tokio::{
+    sync::{Notify, watch},
+    time,
+};
 
 /// The time limit for one answer. A broker that needs longer for a few figures is unhealthy.
 const TIMEOUT: Duration = Duration::from_secs(3);
@@ -48,6 +51,9 @@ pub struct Service {
 /// The running processes of this host.
 pub type Pids = BTreeMap<InstanceName, u32>;
 
+/// Asks for a round now, because the agent has changed an instance.
+pub type Changed = Arc<Notify>;
+
 /// The pauses between two rounds: while facts still change, and once they are stable.
 const SOON: Duration = Duration::from_secs(1);
 const LATER: Duration = Duration::from_secs(5);
@@ -57,18 +63,20 @@ const LATER: Duration = Duration::from_secs(5);
 pub fn spawn(
     desired: watch::Receiver<Arc<Desired>>,
     pids: watch::Receiver<Pids>,
+    changed: Changed,
 ) -> (watch::Receiver<Services>, watch::Receiver<()>, watch::Receiver<Fact<bool>>) {
     let (services, seen) = watch::channel(Services::new());
     let (rounds, counted) = watch::channel(());
     let (master, master_seen) =
         watch::channel(Fact::Unknown(text!("no NameServer has been asked yet", "还没有询问过 NameServer")));
-    tokio::spawn(probe(desired, pids, services, rounds, master));
+    tokio::spawn(probe(desired, pids, changed, services, rounds, master));
     (seen, counted, master_seen)
 }
 
 async fn probe(
     mut desired: watch::Receiver<Arc<Desired>>,
     mut pids: watch::Receiver<Pids>,
+    changed: Changed,
     services: watch::Sender<Services>,
     rounds: watch::Sender<()>,
     master: watch::Sender<Fact<bool>>,
@@ -94,6 +102,7 @@ async fn probe(
         tokio::select! {
             changed = pids.changed() => if changed.is_err() { return },
             changed = desired.changed() => if changed.is_err() { return },
+            () = changed.notified() => {}
             () = time::sleep(if settled { LATER } else { SOON }) => {}
         }
     }

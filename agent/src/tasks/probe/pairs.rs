@@ -4,10 +4,10 @@ use super::{
     TIMEOUT,
     answers::{others, own, unauthorized},
 };
-use crate::rocketmq::remoting::{Broker, Client};
+use crate::rocketmq::remoting::{Broker, Client, HaStatus};
 use futures_util::future::join_all;
 use rocketmq_agent_domain::{
-    desired::ExpectedBroker,
+    desired::{ExpectedBroker, Instance},
     health::facts::{HaConnection, PairFacts, PartnerFacts, Runtime},
     vocabulary::Fact,
 };
@@ -41,6 +41,16 @@ pub(super) async fn ask(client: &Client, broker: &Broker, expected: &ExpectedBro
         let partners = partners.await;
         (of_broker.await, partners)
     }
+}
+
+/// Returns whether every connected slave in a broker's group has reported its offset to the master. Until then that
+/// offset is -1 (`DefaultHAConnection`, 5.0.0-5.5.0). A master of 4.x does not tell.
+pub(super) async fn have_reported(client: &Client, instance: &Instance) -> bool {
+    let master = instance.broker.as_ref().and_then(ExpectedBroker::master).map_or(instance.address, |it| it.address);
+    let master = Broker::new(client, master.to_string(), TIMEOUT);
+    let Ok(runtime) = master.runtime_info().await else { return false };
+    let Ok(HaStatus::Master { slaves, .. }) = master.ha_status(&runtime).await else { return false };
+    !slaves.is_empty() && slaves.iter().all(|slave| slave.slave_ack_offset >= 0)
 }
 
 /// Brings together the answers of the members that a broker replicates with, and its connections. If a connection is

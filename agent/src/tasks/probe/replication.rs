@@ -45,6 +45,12 @@ impl Replication {
         self.track.see(Fact::Known(true))
     }
 
+    /// Records that the master replicates over the connection.
+    pub(super) fn settled(&mut self) -> Fact<HaConnection> {
+        self.track = Track::Standing;
+        self.still()
+    }
+
     /// Records the established connections, and finds the one that `pid` has open.
     pub(super) fn see(&mut self, pid: u32, sockets: Fact<Vec<Socket>>) -> Fact<HaConnection> {
         if self.of != pid {

@@ -13,7 +13,18 @@ fn task(dir: &Path) -> Task {
     let [peers, slaves] = [(); 2].map(|()| Peers::new("vm1".parse().unwrap(), Vec::new()));
     let (turns, orders) = (watch::channel(Turns::default()).0, (mpsc::channel(1).1, Orders::default()));
     let (client, looked, heard) = (Client::new(TIMEOUT), Instant::now(), BTreeMap::new());
-    Task { path: dir.join("rollout.json"), record: None, turns, peers, slaves, looked, client, heard, orders }
+    Task {
+        path: dir.join("rollout.json"),
+        record: None,
+        turns,
+        peers,
+        slaves,
+        looked,
+        client,
+        heard,
+        orders,
+        changed: Arc::default(),
+    }
 }
 
 #[tokio::test]
