@@ -70,6 +70,8 @@ pub fn more() -> Vec<Suite<Lab>> {
             lab: || Lab::new("bookworm", "5.5.0", "2m-2s-sync", &["vm1", "vm2"]).without_shortcuts(),
             claims: claims![Lab:
                 bring_up::the_package_and_one_file_bring_up_four_brokers_in_sync,
+                switchover::an_interrupted_switchover_gives_the_master_its_writers_back,
+                switchover::a_switchover_fails_no_send_and_delivers_delayed_messages_once,
                 wake_up::a_wake_up_that_was_interrupted_is_finished,
                 bring_up::stopping_the_hosts_leaves_no_abort_file,
             ],

@@ -35,6 +35,7 @@ mod refusals;
 mod replaced;
 mod services;
 mod several;
+mod switchover;
 mod upgraded;
 mod vm;
 mod wake_up;

@@ -8,6 +8,7 @@
 //       Creates or changes the topic on every master of the cluster; --order makes it globally ordered per broker.
 //   send --namesrv A --topic T --count N [--rate PER_SECOND] [--prefix P] [--size BYTES] [--log FILE]
 //       Sends P-0, P-1 ... (body and key) one after another. N=0: until stdin closes (unless it is /dev/null) or SIGTERM.
+//       --properties KEY=VALUE,... gives each message these, also RocketMQ's own: DELAY, TIMER_DELAY_SEC, TRAN_MSG.
 //       A body has at least BYTES: a tab and random letters follow, which receive and pull do not show.
 //       One line a message, to stdout or FILE: STATUS BODY MSGID BROKERNAME QUEUEID OFFSET, or FAILED BODY REASON;
 //       with tries=N at its end where the client itself sent it N times.
@@ -163,7 +164,7 @@ public final class Client {
                 String body = prefix + "-" + sent++;
                 tries.count = 0;
                 try {
-                    var result = producer.send(new Message(topic, "", body, padded(body, size)));
+                    var result = producer.send(withProperties(new Message(topic, "", body, padded(body, size))));
                     var queue = result.getMessageQueue();
                     log.println(result.getSendStatus() + " " + body + " " + result.getMsgId() + " " + queue.getBrokerName()
                         + " " + queue.getQueueId() + " " + result.getQueueOffset() + tries);
@@ -181,6 +182,15 @@ public final class Client {
         }
         producer.shutdown();
         return sent == ok;
+    }
+
+    private Message withProperties(Message message) {
+        if (options.containsKey("properties")) {
+            for (String property : options.get("properties").split(",")) {
+                message.getProperties().put(property.split("=")[0], property.split("=")[1]);
+            }
+        }
+        return message;
     }
 
     private boolean receive() throws Exception {

@@ -199,6 +199,15 @@ impl RunningCluster {
         });
     }
 
+    /// Sends messages with properties, such as `DELAY=3`. Returns their bodies.
+    pub fn send_with(&self, topic: &str, prefix: &str, count: usize, properties: &str) -> Vec<String> {
+        let send =
+            ["send", "--topic", topic, "--prefix", prefix, "--count", &count.to_string(), "--properties", properties];
+        let (ok, said) = self.java(&send);
+        assert!(ok, "{said}");
+        (0..count).map(|number| format!("{prefix}-{number}")).collect()
+    }
+
     /// Receives until all of these bodies have arrived. Every acknowledged message must be there.
     pub fn receive_all(&self, topic: &str, group: &str, bodies: &[String]) {
         self.receive(topic, group, bodies, &[]);

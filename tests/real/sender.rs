@@ -40,6 +40,17 @@ impl Sender {
         Self::start_with(cluster, topic, prefix, rate, 0, &["--defaults"])
     }
 
+    /// Does the same with properties for each message, such as `DELAY=3`.
+    pub fn start_with_properties(
+        cluster: &RunningCluster,
+        topic: &str,
+        prefix: &str,
+        rate: u32,
+        properties: &str,
+    ) -> Self {
+        Self::start_with(cluster, topic, prefix, rate, 0, &["--defaults", "--properties", properties])
+    }
+
     /// Does the same with bodies of this many bytes.
     pub fn start_sized(cluster: &RunningCluster, topic: &str, prefix: &str, rate: u32, size: usize) -> Self {
         Self::start_with(cluster, topic, prefix, rate, size, &[])

@@ -58,10 +58,26 @@ impl Admission {
             false if !has_joined => return waits(None),
             false => self.follow(seeker, log, own.clone(), &other).await,
         };
+        let takes_over = is_promoted && !has_joined && timeline.lost.is_none();
+        if takes_over
+            && matches!(done, Ok(Attempt::Granted(_)))
+            && let Err(error) = self.continue_deliveries(seeker, log, &other).await
+        {
+            let name = &seeker.launch.instance;
+            tracing::warn!(instance = %name, "{name} may deliver the messages of the last minute again: {error:#}");
+        }
         match done {
             Err(PairError::Other(error)) => waits(Some(&error.in_words())),
             done => Ok(done?),
         }
+    }
+
+    /// Lets a promoted slave continue where the old master stopped, if it has that master's whole log.
+    async fn continue_deliveries(&self, seeker: &Seeker<'_>, log: &RemoteLog, other: &Extent) -> anyhow::Result<()> {
+        if seeker.extent().await?.end == other.end {
+            log.delivered().await?.carry_to(&seeker.store.root, self.account)?;
+        }
+        Ok(())
     }
 
     /// Cuts a slave's log where it departs from its master's. The part that is cut off is kept.

@@ -10,7 +10,7 @@ use super::{
 use crate::{
     config::{addresses::looked_up_again, cluster::Cluster, settings::Settings},
     control::{Applied, Apply, Client, ClusterConfig, HostConfig},
-    sync::{Voters, proposal},
+    sync::{HostState, Voters, proposal},
 };
 use anyhow::Context;
 use rocketmq_agent_domain::{
@@ -269,7 +269,16 @@ pub(super) async fn send(client: &Client, apply: &Apply, absent: &BTreeSet<HostN
 
 /// Refuses a change if an agent is too old to read promotions, or host names as addresses.
 pub(super) fn all_can_read(hosts: &[HostConfig]) -> anyhow::Result<()> {
-    let is_older = |it: &&HostConfig| it.state.as_ref().is_some_and(|state| !state.timelines);
+    all_can(hosts, |state| state.timelines)
+}
+
+/// Does the same for changes that fence a master.
+pub(super) fn all_can_fence(hosts: &[HostConfig]) -> anyhow::Result<()> {
+    all_can(hosts, |state| state.fences)
+}
+
+fn all_can(hosts: &[HostConfig], can: fn(&HostState) -> bool) -> anyhow::Result<()> {
+    let is_older = |it: &&HostConfig| it.state.as_ref().is_some_and(|state| !can(state));
     match hosts.iter().find(is_older) {
         None => Ok(()),
         Some(older) => anyhow::bail!(text!(

@@ -237,6 +237,7 @@ mod tests {
             standing: text!("votes", "参与投票").into(),
             remarks: vec![waits],
             timelines: true,
+            fences: true,
         };
         let own = HostConfig { host: state.host.clone(), state: Some(state), error: None };
         let silent =

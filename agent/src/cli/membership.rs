@@ -5,6 +5,7 @@ mod committed;
 mod drain;
 mod elected;
 mod growth;
+mod switchover;
 mod whole;
 
 use super::{exit_code, language::complain, question::asked};
@@ -217,6 +218,9 @@ pub(super) struct How {
     planned: Planned,
     #[arg(long, requires = "yes", help = help!("With --yes: also where a host does not answer, and messages that only it has are given up", "与 --yes 合用：即使有主机没有回答、只有它才有的消息会被放弃，也继续"))]
     accept_loss: bool,
+    /// The master is drained first, so it must answer.
+    #[arg(skip)]
+    fences: bool,
 }
 
 impl Cluster {
@@ -237,10 +241,10 @@ impl Cluster {
 
 impl Group {
     pub(super) async fn run(self, settings: Settings) -> anyhow::Result<ExitCode> {
-        let (Promote { group, to, how }, is_planned) = match self.command {
-            GroupCommand::Promote(promote) => (promote, false),
+        let Promote { group, to, how } = match self.command {
+            GroupCommand::Promote(promote) => promote,
             GroupCommand::Switchover(Switchover { group, to, how: planned }) => {
-                (Promote { group, to, how: How { planned, accept_loss: false } }, true)
+                Promote { group, to, how: How { planned, accept_loss: false, fences: true } }
             }
             GroupCommand::Add(how) => return Committed::read(&settings).await?.add_group(how).await,
             GroupCommand::Remove(remove) => {
@@ -256,7 +260,7 @@ impl Group {
         }
         let master = cluster.held.document().placement().master(&group);
         let is_lost = master.is_some_and(|host| !cluster.answers(host));
-        if let Some(master) = master.filter(|_| is_lost && is_planned) {
+        if let Some(master) = master.filter(|_| is_lost && how.fences) {
             anyhow::bail!(text!(
                 "nothing was changed: {master} does not answer; `rocketmq-agent group promote {group}` goes on without it",
                 "没有做任何更改：{master} 没有回答；`rocketmq-agent group promote {group}` 会在没有它的情况下继续"

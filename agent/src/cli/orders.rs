@@ -233,7 +233,7 @@ pub(super) async fn now(
 }
 
 /// Describes how far an order is, such as `broker-a is being stopped: clients still send to it`.
-fn so_far(progress: &Progress) -> Text {
+pub(super) fn so_far(progress: &Progress) -> Text {
     match progress {
         Progress::Says(words) | Progress::Done(words) => words.clone(),
         Progress::Waits(words, cause) => text!("{words}: {}", "{words}：{}", cause.what),

@@ -70,5 +70,6 @@ fn state(report: &HostReport, own: &HostState, history: &[Entry]) -> HostState {
         standing: config.standing.clone(),
         remarks: config.remarks.clone(),
         timelines: config.timelines,
+        fences: config.fences,
     }
 }

@@ -249,6 +249,7 @@ impl Synced {
             standing: state.standing,
             remarks,
             timelines: true,
+            fences: true,
             refused: refused.into_iter().map(|(reason, count)| (reason.to_owned(), count)).collect(),
             notifies: false,
         }

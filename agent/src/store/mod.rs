@@ -2,6 +2,7 @@
 
 pub mod commit_log;
 pub mod copies;
+pub mod delivered;
 pub mod elected;
 pub mod exported;
 pub mod lost_tables;

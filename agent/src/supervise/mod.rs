@@ -20,7 +20,7 @@ pub mod systemd;
 pub use backend::Backend;
 pub use embedded::{Embedded, Timing};
 pub use gate::Gate;
-pub use occupied::{lock, occupant_of, recorded, was_started};
+pub use occupied::{has_open_store, lock, occupant_of, recorded, was_started};
 pub use systemd::Systemd;
 
 use crate::host::{clock::now, files::FileError};

@@ -5,6 +5,7 @@ use super::{
     SupervisorError, locks, process,
     record::{self, Record},
 };
+use crate::host::accounts::Account;
 use rocketmq_agent_domain::{desired::launch::Launch, observed::ended::Occupant};
 use std::{fs::File, io, path::Path};
 
@@ -23,6 +24,16 @@ pub fn occupant_of(launch: &Launch) -> Result<Option<Occupant>, SupervisorError>
         return Ok(Some(holder));
     }
     Ok(locks::store_writer(store).map_err(look)?.map(|file| process::occupant(file.pid)))
+}
+
+/// Returns whether a broker has the instance's store open. One that is stopping has, and still writes to it.
+///
+/// # Errors
+/// RocketMQ's lock cannot be checked.
+pub fn has_open_store(launch: &Launch, account: Option<Account>) -> Result<bool, SupervisorError> {
+    let Some(store) = &launch.store else { return Ok(false) };
+    let look = |source| SupervisorError::Look { what: format!("who works in {}", store.root.display()), source };
+    Ok(locks::store_holder(store, account).map_err(look)?.is_some())
 }
 
 /// Takes the instance's own lock, which prevents every start. Returns `None` if another process holds it.

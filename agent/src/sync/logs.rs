@@ -6,6 +6,7 @@
 //! | `GET /log/GROUP` | [`Extent`] |
 //! | `GET /log/GROUP/hashes?from=…&to=…` | SHA-256 of each chunk, 32 bytes each |
 //! | `GET /log/GROUP/bytes?from=…&to=…` | the bytes |
+//! | `GET /log/GROUP/delivered` | [`Delivered`] |
 //! | `POST /log/GROUP/cut?at=…` | restarts the slave, which cuts off an incomplete message that begins there |
 
 use super::{LinkError, client::Link};
@@ -17,8 +18,10 @@ use crate::{
     },
     store::{
         commit_log::{Hash, LocalLog, Log, LogError, PIECE},
+        delivered::Delivered,
         mark,
     },
+    supervise::has_open_store,
 };
 use axum::http::StatusCode;
 use bytes::Bytes;
@@ -136,7 +139,12 @@ impl Logs {
     pub(super) async fn extent(&self, group: &str, from: &HostName) -> Result<Extent, Refusal> {
         let member = self.member(group, from)?;
         let Some(log) = self.log(&member) else { return Err(failed(text!("it has no store", "它没有存储"))) };
-        let running = self.pids.borrow().contains_key(&member.launch.instance);
+        let timeline = mark::timeline(&member.launch).map_err(|error| failed(chain(&error)))?;
+        let newest = member.broker.as_ref().map_or(FIRST, ExpectedBroker::newest_timeline);
+        // The successor of a master must wait for its last write, which comes seconds after the order to stop.
+        let running = self.pids.borrow().contains_key(&member.launch.instance)
+            || timeline < newest
+                && has_open_store(&member.launch, self.account).map_err(|error| failed(chain(&error)))?;
         let serving = if running { self.end_of_broker(&member).await } else { None };
         let _turn = self.turn.lock().await;
         let read = log.with(move |files| {
@@ -144,8 +152,6 @@ impl Logs {
             Ok((files.min(), end, files.file_size()))
         });
         let (min, end, file_size) = read.await.map_err(|error| failed(chain(&error)))?;
-        let timeline = mark::timeline(&member.launch).map_err(|error| failed(chain(&error)))?;
-        let newest = member.broker.as_ref().map_or(FIRST, ExpectedBroker::newest_timeline);
         let (role, serving) = (member.launch.role, serving.is_some());
         Ok(Extent { role, min, end, file_size, running, serving, timeline, newest })
     }
@@ -170,6 +176,12 @@ impl Logs {
     pub(super) async fn bytes(&self, group: &str, from: &HostName, asked: Asked) -> Result<Bytes, Refusal> {
         let range = within(asked, PIECE)?;
         self.read(group, from, range, |log, range| async move { log.bytes(range).await }).await
+    }
+
+    pub(super) async fn delivered(&self, group: &str, from: &HostName) -> Result<Delivered, Refusal> {
+        let Some(store) = self.member(group, from)?.launch.store else { return Ok(Delivered::default()) };
+        let _turn = self.turn.lock().await;
+        Delivered::read(&store.root, self.account).map_err(|error| failed(chain(&error)))
     }
 
     /// Reads for one request at a time, and not faster than the limit.
@@ -271,6 +283,14 @@ impl RemoteLog {
     /// The host did not answer.
     pub async fn extent(&self) -> Result<Extent, LinkError> {
         serde_json::from_slice(&self.ask(Method::GET, "").await?).map_err(LinkError::Nonsense)
+    }
+
+    /// Returns how far the member had delivered its messages when it stopped.
+    ///
+    /// # Errors
+    /// The host did not answer, or has an older agent.
+    pub async fn delivered(&self) -> Result<Delivered, LinkError> {
+        serde_json::from_slice(&self.ask(Method::GET, "/delivered").await?).map_err(LinkError::Nonsense)
     }
 
     /// Restarts the slave, which then cuts off the incomplete message that begins at this offset.

@@ -238,6 +238,7 @@ fn router(peer: Peer) -> Router {
         .route("/log/{group}", get(extent))
         .route("/log/{group}/hashes", get(hashes))
         .route("/log/{group}/bytes", get(bytes))
+        .route("/log/{group}/delivered", get(delivered))
         .route("/log/{group}/cut", post(cut))
         .with_state(peer)
 }
@@ -334,6 +335,11 @@ async fn order(State(peer): State<Peer>, order: Bytes) -> Result<Response, Refus
 async fn extent(State(peer): State<Peer>, Path(group): Path<String>) -> Result<Response, Refusal> {
     let (logs, from) = peer.logs()?;
     Ok(Json(logs.extent(&group, &from).await?).into_response())
+}
+
+async fn delivered(State(peer): State<Peer>, Path(group): Path<String>) -> Result<Response, Refusal> {
+    let (logs, from) = peer.logs()?;
+    Ok(Json(logs.delivered(&group, &from).await?).into_response())
 }
 
 async fn hashes(

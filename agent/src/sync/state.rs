@@ -52,6 +52,9 @@ pub struct HostState {
     /// Whether it can read documents that record promotions of groups.
     #[serde(default)]
     pub timelines: bool,
+    /// Whether it fences masters that are new, or that hand their group over.
+    #[serde(default)]
+    pub fences: bool,
 }
 
 impl View {
@@ -96,6 +99,7 @@ impl View {
             standing: standing.into(),
             remarks: self.remarks.iter().cloned().map(Line::from).collect(),
             timelines: true,
+            fences: true,
         }
     }
 }

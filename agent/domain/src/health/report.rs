@@ -194,6 +194,9 @@ pub struct ConfigReport {
     /// Its agent can read documents of groups that had promotions.
     #[serde(default)]
     pub timelines: bool,
+    /// Its agent fences masters that are new, or that hand their group over.
+    #[serde(default)]
+    pub fences: bool,
     /// This host has webhooks that get a message when the state of the cluster changes.
     #[serde(default)]
     pub notifies: bool,

@@ -36,7 +36,7 @@ pub enum Phase {
     Draining,
     /// A slave that waits until its master is drained.
     MasterDrains,
-    /// A master that stays drained while its slave is away.
+    /// A master that stays drained while its slave is away, or until its slave is promoted.
     Drained,
     /// A master whose group gets another master from the controllers; it waits until all members are in sync again.
     HandingOver,

@@ -57,6 +57,7 @@ pub(super) fn drain(mut record: Record, seen: &InstanceReport, facts: &Facts<'_>
         let next = match record.verb {
             Verb::Lend => Phase::Drained,
             _ if facts.by_controllers => Phase::HandingOver,
+            Verb::HandOver => Phase::Drained,
             _ => Phase::Stopping,
         };
         return (Some(record.to(next, facts.now)), Act::Nothing, None);

@@ -137,7 +137,10 @@ fn go_on(record: Record, facts: &Facts<'_>) -> Next {
                 (Some(record).filter(|_| !is_late), Act::Nothing, Some(waits))
             }
         },
-        // Only a master that drains for its slave has this phase.
+        // The operator's command commits the promotion now. If it was interrupted, the master serves again.
+        Phase::Drained if is_same_process && facts.now.since(record.since) <= LONGEST_ORDER => {
+            (Some(record), Act::Nothing, None)
+        }
         Phase::Drained => (Some(record.to(Phase::Restoring, facts.now)), Act::Nothing, None),
         Phase::Draining | Phase::HandingOver if at.is_none() || !is_same_process || !is_wanted => {
             (Some(record.to(Phase::Restoring, facts.now)), Act::Nothing, None)

@@ -241,6 +241,7 @@ proptest! {
                 95 => world.wish(at, usize::from(two), Verb::Restart),
                 96 => world.wish(at, usize::from(two), Verb::Stop),
                 97 => world.agents[at].held.clear(),
+                98 if mode == 0 => world.wish(at, 1, Verb::HandOver),
                 _ => {
                     // A restart without a new file: another Java, or more memory.
                     let instances = &mut world.agents[at].truth.instances;

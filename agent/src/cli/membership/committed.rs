@@ -9,7 +9,7 @@ use super::{
         question::{asked, typed},
         status,
     },
-    How, Planned,
+    How,
 };
 use crate::{
     config::settings::Settings,
@@ -26,10 +26,7 @@ use rocketmq_agent_domain::{
         report::InstanceReport,
     },
     language::Text,
-    operations::{
-        balance::balance,
-        membership::{Operation, promotions},
-    },
+    operations::membership::{Operation, promotions},
     placement::timeline::Heirs,
     register::document::Document,
     topology::Mode,
@@ -191,6 +188,11 @@ impl Committed {
             self.commit(operation, None, &how.planned.message).await?;
             return Ok(exit_code::code(exit_code::OK));
         }
+        if let [(group, _)] = &promoted[..]
+            && how.fences
+        {
+            self.fence(group, false, &how.planned.message).await?;
+        }
         let is_uneven = lost.is_some() && !promoted.is_empty();
         self.commit(operation, lost, &how.planned.message).await?;
         let code = self.until_promoted(promoted, false).await?;
@@ -201,30 +203,6 @@ impl Committed {
             ))?;
         }
         Ok(code)
-    }
-
-    /// Spreads the masters over the hosts again.
-    pub async fn rebalance(mut self, how: Planned) -> anyhow::Result<ExitCode> {
-        let promoted = balance(self.held.document().placement());
-        if promoted.is_empty() {
-            say(text!("no host has more than its share of the masters", "没有主机的主节点多于它应有的份额"))?;
-            return Ok(exit_code::code(exit_code::OK));
-        }
-        if let Some(silent) = self.silent.first() {
-            bail!(text!("nothing was changed: {silent} does not answer", "没有做任何更改：{silent} 没有回答"));
-        }
-        for (group, host) in &promoted {
-            say(text!(
-                "{group}: {host} becomes its master, with all messages that it has",
-                "{group}：{host} 将成为它的主节点，带着它已有的全部消息"
-            ))?;
-        }
-        self.can_take_over(&promoted, false).await?;
-        if let Some(code) = how.ends_here()? {
-            return Ok(code);
-        }
-        self.hand_over(promoted, &how.message).await?;
-        Ok(exit_code::code(exit_code::OK))
     }
 
     /// Promotes slaves, one group after the other, so that the other groups take the sends meanwhile.

@@ -110,7 +110,7 @@ impl Committed {
         if let Some(code) = how.ends_here()? {
             return Ok(code);
         }
-        self.hand_over(promoted, &how.message).await?;
+        self.switch_over(promoted, &how.message).await?;
         self.commit(drain, None, &how.message).await?;
         self.until_drained(&topology, &host).await?;
         let agreed = Planned { yes: true, ..how };

@@ -23,7 +23,7 @@ pub enum ByHand {
     Stop,
     /// Start what a person stopped, or what failed too often to be tried again soon.
     Start,
-    /// Have another member of its group elected as master.
+    /// Have another member of its group elected as master. A placed master is only drained, for a promotion.
     HandOver,
 }
 
@@ -256,6 +256,10 @@ impl Orders {
             (Some(_), None) => {
                 order.wanted.wait = true;
                 order.progress.is_closed()
+            }
+            (_, Some(Phase::Drained)) => {
+                order.tell(Progress::Done(text!("{name} is drained", "{name} 不接收写入")));
+                true
             }
             (_, Some(_)) => false,
             (None, None) => match &waits {

@@ -90,3 +90,20 @@ fn who_leaves_before_it_moves_has_ordered_nothing_and_the_only_master_stays() {
     }
     assert_eq!(world.waits(0), ["it is the only master: without it, no messages are accepted"]);
 }
+
+#[test]
+fn a_master_that_is_drained_for_a_promotion_serves_again_if_none_follows() {
+    let mut world = World::new(2);
+    world.nothing_is_due();
+    world.wish(0, 1, Verb::HandOver);
+    let is_drained = (0..100).any(|_| {
+        world.everybody_in_turn();
+        world.records().any(|record| record.phase == Phase::Drained)
+    });
+    assert!(is_drained);
+    world.restart_agent(0);
+    (0..2).for_each(|_| world.everybody_in_turn());
+    assert_eq!(world.read_only(0).len(), 1);
+    (0..50).for_each(|_| world.everybody_in_turn());
+    assert!(world.moved.is_empty() && world.read_only(0).is_empty() && world.is_over());
+}
