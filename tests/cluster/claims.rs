@@ -26,7 +26,7 @@ pub fn one_file_brings_up_two_namesrvs_and_four_brokers_in_sync(lab: &mut Lab) {
     }
     assert_eq!(lab.get("vm1", "/health/broker-a/master").unwrap().0, 200);
     assert_eq!(lab.get("vm1", "/health/broker-b/slave?max_lag=1MB").unwrap().0, 200);
-    assert_eq!(lab.get("vm2", "/rocketmq/nsaddr").unwrap(), (200, lab.namesrv_list()));
+    lab.until_listed("vm2", &lab.namesrv_list());
     let metrics = lab.get("vm2", "/metrics").unwrap().1;
     assert!(metrics.contains("rocketmq_brokeruntime_commitlog_maxoffset") && metrics.ends_with("# EOF\n"));
     // Each instance has its own logs, temporary files and home.

@@ -63,7 +63,7 @@ pub fn the_list_of_namesrvs_changes_under_brokers_that_run_on(lab: &mut Lab) {
     for (text, list) in [(&fewer, &one), (&text, &both)] {
         with_file(lab, text);
         for host in ["vm1", "vm2"] {
-            assert_eq!(lab.get(host, "/rocketmq/nsaddr").unwrap(), (200, list.clone()), "at once");
+            lab.until_listed(host, list);
         }
         until_all_run_with(lab, "namesrvAddr", list);
         if list == &one {

@@ -16,6 +16,7 @@ mod disks;
 mod doctor;
 mod faults;
 mod given_up;
+mod growth;
 mod in_sync;
 mod joining;
 mod lab;

@@ -150,6 +150,14 @@ impl RunningCluster {
         self.namesrvs.iter().map(ToString::to_string).collect::<Vec<_>>().join(";")
     }
 
+    /// Waits until a host's agent tells clients of these NameServers.
+    pub fn until_listed(&self, host: &str, list: &str) {
+        poll(LONG, &format!("{host} lists {list}"), || match self.get(host, "/rocketmq/nsaddr")? {
+            (200, found) if found == list => Ok(()),
+            (_, found) => Err(found),
+        });
+    }
+
     /// Returns a command that runs the official Java client of this version.
     pub fn java_client(&self, arguments: &[&str]) -> Command {
         self.java_client_of(arguments, &self.namesrv_list())

@@ -165,6 +165,9 @@ async fn commit(settings: &Settings, change: Change<'_>, how: &How) -> anyhow::R
             if !next.placement.addresses.is_empty() {
                 all_can_read(&asked)?;
             }
+            if next.topology.named_groups.iter().any(|group| !group.topics_from.is_empty()) {
+                all_can_fence(&asked)?;
+            }
             let answers = |host: &HostName| asked.iter().any(|it| it.host == *host && it.state.is_some());
             let before = held.document().placement();
             if before.leaving(&next.placement).next().is_some() {

@@ -32,7 +32,7 @@ enum GroupCommand {
     #[command(about = help!("The same where both run: no message is lost", "两个都在运行时做同样的事：不丢失消息"))]
     Switchover(Switchover),
     #[command(about = help!("Add a broker group to the cluster", "给集群增加一个 broker 组"))]
-    Add(Planned),
+    Add(NewGroups),
     #[command(about = help!("Remove a broker group when everything on it was read", "组上的消息都被读取之后，去掉这个组"))]
     Remove(RemoveGroup),
     #[command(about = help!("Keep a group that is being removed", "保留一个正在去掉的组"))]
@@ -135,6 +135,14 @@ pub(super) struct AddHost {
     address: Address,
     #[arg(long, help = help!("Its zone, such as a rack or data centre", "它的区域，例如机架或机房"))]
     zone: Option<Zone>,
+    #[command(flatten)]
+    groups: NewGroups,
+}
+
+#[derive(Debug, clap::Args)]
+pub(super) struct NewGroups {
+    #[arg(long, value_name = "GROUP", help = help!("Give the new master the topics of this broker group [default: those that all groups have]", "把这个 broker 组的主题给新的主节点 [默认：所有组都有的主题]"))]
+    from: Option<BrokerName>,
     #[command(flatten)]
     how: Planned,
 }
@@ -246,7 +254,7 @@ impl Group {
             GroupCommand::Switchover(Switchover { group, to, how: planned }) => {
                 Promote { group, to, how: How { planned, accept_loss: false, fences: true } }
             }
-            GroupCommand::Add(how) => return Committed::read(&settings).await?.add_group(how).await,
+            GroupCommand::Add(new) => return Committed::read(&settings).await?.add_group(new).await,
             GroupCommand::Remove(remove) => {
                 return Committed::read(&settings).await?.remove_group(settings, remove).await;
             }

@@ -13,7 +13,7 @@ use crate::{
     tasks::{online, rollout},
 };
 use rocketmq_agent_domain::{
-    desired::{Desired, TargetGroup, metrics_targets, namesrv_addresses},
+    desired::{Desired, TargetGroup, conf::address_list, metrics_targets, namesrv_addresses},
     plan,
     register::document::{Change, config_hosts},
     rollout::{borrowers, endpoints, order},
@@ -35,7 +35,7 @@ pub(super) struct Followers {
     pub online: watch::Sender<Arc<online::Goal>>,
     /// What this host connects to.
     pub targets: watch::Sender<Arc<[Target]>>,
-    /// The NameServers, for clients.
+    /// The NameServers, for clients. `tasks::new_namesrvs` keeps the list up to date.
     pub nsaddr: watch::Sender<Arc<str>>,
     /// What Prometheus scrapes.
     pub scraped: watch::Sender<Arc<[TargetGroup]>>,
@@ -53,7 +53,7 @@ impl Followers {
             rollout: watch::Sender::new(Arc::new(rollout_goal(goal))),
             online: watch::Sender::new(Arc::new(online_goal(goal))),
             targets: watch::Sender::new(targets(goal)),
-            nsaddr: watch::Sender::new(public_namesrvs(&goal.cluster)),
+            nsaddr: watch::Sender::new(address_list(&public_namesrvs(&goal.cluster)).into()),
             scraped: watch::Sender::new(scraped(&goal.cluster)),
             config: watch::Sender::new(Arc::new(config_view(settings, goal))),
         }
@@ -65,7 +65,6 @@ impl Followers {
         self.rollout.send_replace(Arc::new(rollout_goal(goal)));
         self.online.send_replace(Arc::new(online_goal(goal)));
         self.targets.send_replace(targets(goal));
-        self.nsaddr.send_replace(public_namesrvs(&goal.cluster));
         self.scraped.send_replace(scraped(&goal.cluster));
         self.config.send_replace(Arc::new(config_view(settings, goal)));
     }
@@ -105,7 +104,14 @@ fn rollout_goal(goal: &Goal) -> rollout::Goal {
 fn online_goal(goal: &Goal) -> online::Goal {
     let agents = agents(&goal.cluster.topology);
     let config_hosts = if goal.config.synced { config_hosts(&goal.cluster.topology) } else { BTreeSet::new() };
-    online::Goal { desired: goal.desired.clone(), agents, config_hosts, waits: goal.waits.is_some() }
+    online::Goal {
+        desired: goal.desired.clone(),
+        agents,
+        config_hosts,
+        public_namesrvs: public_namesrvs(&goal.cluster),
+        owns_namesrvs: !goal.cluster.placement.namesrvs.is_empty(),
+        waits: goal.waits.is_some(),
+    }
 }
 
 fn paused(by: &Change) -> Cause {
@@ -117,9 +123,8 @@ fn targets(goal: &Goal) -> Arc<[Target]> {
 }
 
 /// Returns the NameServer list for clients, with the addresses that they can reach.
-fn public_namesrvs(cluster: &Cluster) -> Arc<str> {
-    let addresses = namesrv_addresses(&cluster.topology, &cluster.placement, |host| host.public_address);
-    rocketmq_agent_domain::desired::conf::address_list(&addresses).into()
+fn public_namesrvs(cluster: &Cluster) -> Vec<SocketAddr> {
+    namesrv_addresses(&cluster.topology, &cluster.placement, |host| host.public_address)
 }
 
 fn scraped(cluster: &Cluster) -> Arc<[TargetGroup]> {

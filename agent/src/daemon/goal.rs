@@ -112,7 +112,10 @@ pub(super) fn of_last(settings: &Settings) -> anyhow::Result<Option<Goal>> {
 /// Returns the goal of a committed document that replaces another goal.
 pub(super) fn next_of_document(settings: &Settings, document: &Document, goal: &Goal) -> anyhow::Result<Goal> {
     let next = of_host(cluster_of(settings, document)?, &goal.desired.host)?;
-    keeps_data(&goal.cluster, &next)?;
+    // A host that joins has only guessed its placement from the file, and has run nothing by it.
+    if goal.waits.is_none() {
+        keeps_data(&goal.cluster, &next)?;
+    }
     clashes_no_more(settings, goal, &next)?;
     Ok(next)
 }

@@ -42,7 +42,10 @@ use crate::{
     store::{copies, elected, master_tables},
     supervise::{self, Backend, Supervisor, systemd},
     sync::{Cuts, Joins, RemoteReports},
-    tasks::{acting, agreement, declared, lost_hosts, new_masters, notify as tell, online, probe, rollout, wake_up},
+    tasks::{
+        acting, agreement, declared, lost_hosts, new_masters, new_namesrvs, notify as tell, online, probe, rollout,
+        wake_up,
+    },
 };
 use rocketmq_agent_domain::{
     desired::Desired,
@@ -181,14 +184,15 @@ impl Daemon {
         let book = synced.as_ref().map(|synced| Arc::clone(&synced.handle.book));
         let agreement =
             agreement::spawn(followers.desired.subscribe(), services.clone(), rounds.clone(), book, account);
-        new_masters::spawn(followers.desired.subscribe(), report.subscribe());
+        new_masters::spawn(followers.desired.subscribe(), report.subscribe(), changed.clone());
+        new_namesrvs::spawn(followers.online.subscribe(), followers.nsaddr.clone());
         declared::spawn(followers.desired.subscribe(), report.subscribe());
         acting::spawn(followers.desired.subscribe(), report.subscribe());
         let (peers, seen) = (Arc::clone(&followers.peers), report.subscribe());
         tell::spawn(settings.notify_file.clone(), &settings.state_dir, peers, seen);
         lost_hosts::spawn(followers.online.subscribe(), rounds.clone());
         wake_up::spawn(followers.online.subscribe(), services.clone(), rounds.clone());
-        online::spawn(followers.online.subscribe(), services.clone(), rounds, reports.clone());
+        online::spawn(followers.online.subscribe(), services.clone(), rounds, reports.clone(), changed.clone());
         let (state_dir, aim) = (settings.state_dir.clone(), followers.rollout.subscribe());
         let rollout = rollout::spawn(state_dir, aim, report.subscribe(), ordered, reports, changed);
         let alive = {

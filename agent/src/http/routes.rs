@@ -264,7 +264,7 @@ async fn targets(State(served): App) -> Answer {
 /// The client sends a GET of `http://{domain}/rocketmq/{subgroup}`, followed by `-{unitName}?nofix=1` if a unit is set.
 /// It expects 200 and reads the list up to the first newline. Other clients may not trim, so there is no newline. An
 /// error must have a body: without one, `HttpTinyClient.httpGet` of both releases throws a NullPointerException. The
-/// list comes from the cluster file, so it is right even if the loop has stalled.
+/// list does not come from the loop, so it is right even if that has stalled.
 async fn nsaddr(State(served): App) -> Answer {
     let list = served.published.nsaddr.borrow().clone();
     if list.is_empty() {

@@ -84,8 +84,8 @@ pub async fn apply(
         }
         Step::MarkStore { instance, is_empty } => {
             if let Some((launch, identity)) = launch_of(instance).and_then(|l| Some((l, l.store.as_ref()?))) {
-                if *is_empty {
-                    new_masters::note(launch, desired.acl.as_ref())?;
+                if let Some(new) = desired.instance(instance) {
+                    new_masters::note(new, *is_empty, desired.acl.as_ref())?;
                 }
                 mark::mark(launch, identity)?;
                 info!(%instance, store = %identity.root.display(), "{instance}: the store is marked as its own");

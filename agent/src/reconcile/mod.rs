@@ -28,6 +28,7 @@ use crate::{
     tasks::{
         agreement,
         disk_gate::with_sends_held,
+        drained, new_masters,
         probe::{Pids, Services},
     },
 };
@@ -118,9 +119,8 @@ impl<S: Supervisor> Reconciler<S> {
         }
         let has_master = self.channels.has_master.borrow_and_update().clone();
         let mut fenced = rollout::fenced(&self.channels.rollout.borrow());
-        fenced.extend(
-            goal.desired.drained.iter().flat_map(|_| &goal.desired.instances).map(|it| it.launch.instance.clone()),
-        );
+        let out_of_service = goal.desired.instances.iter().filter(|it| drained::is_fenced(&goal.desired, it));
+        fenced.extend(out_of_service.map(|it| it.launch.instance.clone()));
         fenced.retain(|name| goal.desired.instance(name).is_some_and(|it| it.launch.role == Role::Master));
         let mut desired = send_fence::read_only(with_adopted(with_sends_held(&goal.desired)), &fenced);
         if !replaced.is_empty() {
@@ -284,6 +284,9 @@ impl<S: Supervisor> Reconciler<S> {
                 report.rollout = turns.turns.get(name).cloned();
                 rollout::forgive(&mut report);
                 health::drained::judge(goal.desired.drained.as_ref(), instance, clock::in_words, &mut report);
+                if new_masters::is_fenced(instance) {
+                    health::drained::is_new(instance, &mut report);
+                }
                 remember_end(&mut self.ends, name, process, &mut report);
                 let since = self.since.get(name).filter(|(state, _)| *state == report.state);
                 let since = since.map_or_else(clock::now, |(_, at)| *at);

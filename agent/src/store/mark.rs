@@ -26,6 +26,11 @@ fn path(launch: &Launch) -> PathBuf {
     launch.directory.join("store-owner.json")
 }
 
+/// Returns whether a broker was ever started on the store, or is about to be.
+pub fn exists(launch: &Launch) -> bool {
+    path(launch).exists()
+}
+
 /// Records which broker a store belongs to. The timeline in an existing note stays.
 pub fn mark(launch: &Launch, identity: &StoreIdentity) -> Result<(), StoreError> {
     let new = new(identity, FIRST);

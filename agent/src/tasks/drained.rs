@@ -1,9 +1,10 @@
-//! The write permission of the masters on a drained host. A note file beside the broker records that the agent made it
-//! read-only. The agent never restores a permission that a person took away.
+//! The write permission of masters that are new, that leave, or whose host is drained. A note file beside the broker
+//! records that the agent made it read-only. The agent never restores a permission that a person took away.
 
-use crate::host::files;
+use super::new_masters;
+use crate::host::files::{self, FileError};
 use rocketmq_agent_domain::{
-    desired::{Desired, Instance},
+    desired::{Desired, Instance, launch::Launch},
     rocketmq::online::PERMISSION,
     vocabulary::Role,
 };
@@ -15,6 +16,17 @@ const NOTE: &str = "drained";
 const ALL: &str = "6";
 const READ_ONLY: &str = "4";
 
+/// Returns whether clients must not send to a master.
+pub fn is_fenced(desired: &Desired, instance: &Instance) -> bool {
+    let is_retiring = instance.broker.as_ref().is_some_and(|broker| broker.is_retiring);
+    desired.drained.is_some() || is_retiring || new_masters::is_fenced(instance)
+}
+
+/// Records that the agent takes the write permission from a master.
+pub(super) fn note(launch: &Launch) -> Result<(), FileError> {
+    files::write_file(&launch.directory.join(NOTE), b"", 0o640, None)
+}
+
 /// Returns the brokerPermission that a master needs; `None` if it has it already.
 pub(super) fn permission(desired: &Desired, instance: &Instance, running: &BTreeMap<String, String>) -> Option<String> {
     if instance.launch.role != Role::Master {
@@ -23,8 +35,7 @@ pub(super) fn permission(desired: &Desired, instance: &Instance, running: &BTree
     let note = instance.launch.directory.join(NOTE);
     let has = running.get(PERMISSION).map_or(ALL, String::as_str);
     let by_file = instance.broker.as_ref().and_then(|broker| broker.config.get(PERMISSION)).map_or(ALL, String::as_str);
-    let is_retiring = instance.broker.as_ref().is_some_and(|broker| broker.is_retiring);
-    if desired.drained.is_none() && !is_retiring {
+    if !is_fenced(desired, instance) {
         if !note.exists() {
             return None;
         }
@@ -36,7 +47,7 @@ pub(super) fn permission(desired: &Desired, instance: &Instance, running: &BTree
         return None;
     }
     if !note.exists()
-        && let Err(error) = files::write_file(&note, b"", 0o640, None)
+        && let Err(error) = self::note(&instance.launch)
     {
         // Without the note, no later round would restore the permission.
         warn!(instance = %instance.launch.instance, "{}: {:#}", instance.launch.instance, anyhow::Error::from(error));

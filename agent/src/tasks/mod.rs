@@ -7,6 +7,7 @@ pub mod disk_gate;
 pub mod drained;
 pub mod lost_hosts;
 pub mod new_masters;
+pub mod new_namesrvs;
 pub mod notify;
 pub mod online;
 pub mod probe;

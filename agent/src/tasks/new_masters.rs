@@ -1,7 +1,10 @@
 //! Gives a new master the topics and consumer groups that every other master of its cluster has. Without them it gets no messages, and
 //! consumers find no group there. Only a store that never held a message counts as new: on any other master a missing topic may
 //! have been deleted on purpose. With access control, a new broker of any role also gets the users of the others.
+//!
+//! If the cluster file names the other groups (`topics_from`), only these count, and the new master is fenced meanwhile.
 
+use super::{drained, probe};
 use crate::{
     host::files::{self, FileError},
     rocketmq::{
@@ -10,10 +13,11 @@ use crate::{
         remoting::{Broker, Client, SubscriptionGroup, TopicConfig},
         users::MissingUsers,
     },
+    store::mark,
 };
 use rocketmq_agent_domain::{
     desired::{Desired, ExpectedBroker, Instance, launch::Launch},
-    health::{report::HostReport, topics::is_group_of_users},
+    health::{drained::could_serve, report::HostReport, topics::is_group_of_users},
     placement::MASTER_ID,
     rocketmq::acl::{Acl, Generation},
     vocabulary::{BrokerName, Role},
@@ -25,16 +29,26 @@ use tracing::{debug, info};
 const EVERY: Duration = Duration::from_secs(5);
 const TIMEOUT: Duration = Duration::from_secs(5);
 
-/// Notes that a broker is about to start on an empty store. The note stays until the broker has what others have.
+/// Notes that a broker starts on a store for the first time. The note stays until the broker has what others have.
 ///
 /// # Errors
 /// It cannot be written.
-pub fn note(launch: &Launch, acl: Option<&Acl>) -> Result<(), FileError> {
+pub fn note(instance: &Instance, is_empty: bool, acl: Option<&Acl>) -> Result<(), FileError> {
+    let launch = &instance.launch;
+    if is_fenced(instance) {
+        drained::note(launch)?;
+    }
     // A slave copies topics from its master, and lacks only users.
-    if launch.role == Role::Slave && !has_users(acl) {
+    if !is_empty || launch.role == Role::Slave && !has_users(acl) {
         return Ok(());
     }
     files::write_file(&path(launch), b"", 0o640, None)
+}
+
+/// Returns whether a master must accept no sends yet. Its file needs the fence before its first start.
+pub fn is_fenced(instance: &Instance) -> bool {
+    let (launch, joins) = (&instance.launch, instance.broker.as_ref().is_some_and(|it| !it.topics_from.is_empty()));
+    joins && launch.role == Role::Master && (path(launch).exists() || !mark::exists(launch))
 }
 
 /// Whether each broker keeps its own users.
@@ -47,7 +61,11 @@ fn path(launch: &Launch) -> PathBuf {
 }
 
 /// Starts the task.
-pub fn spawn(desired: watch::Receiver<Arc<Desired>>, report: watch::Receiver<Option<Arc<HostReport>>>) {
+pub fn spawn(
+    desired: watch::Receiver<Arc<Desired>>,
+    report: watch::Receiver<Option<Arc<HostReport>>>,
+    changed: probe::Changed,
+) {
     tokio::spawn(async move {
         let client = Client::new(TIMEOUT);
         loop {
@@ -56,14 +74,16 @@ pub fn spawn(desired: watch::Receiver<Arc<Desired>>, report: watch::Receiver<Opt
             for (instance, broker) in new(&goal) {
                 let name = &instance.launch.instance;
                 // With a topic come sends. They would time out until a slave replicates.
-                if !now.as_ref().is_some_and(|now| now.instances.iter().any(|it| it.instance == *name && it.is_ready()))
+                if !now
+                    .as_ref()
+                    .is_some_and(|now| now.instances.iter().any(|it| it.instance == *name && could_serve(it)))
                 {
                     continue;
                 }
                 acl::renew(&client, goal.acl.as_ref(), &goal.over_tls);
                 match equip(&client, &goal, instance, broker).await {
                     // If that fails, the next round finds that nothing is missing.
-                    Ok(true) => drop(fs::remove_file(path(&instance.launch))),
+                    Ok(true) => drop(fs::remove_file(path(&instance.launch)).inspect(|()| changed.notify_one())),
                     Ok(false) => {}
                     Err(error) => {
                         debug!(instance = %name, "{name} has no topics yet: {:#}", anyhow::Error::from(error))
@@ -80,7 +100,7 @@ fn new(desired: &Desired) -> impl Iterator<Item = (&Instance, &ExpectedBroker)> 
     brokers.filter(|(it, _)| path(&it.launch).exists())
 }
 
-/// Whether the broker's group has all that it should. It waits for the masters of all groups: one that is away might be the only one
+/// Whether the broker's group has all that it should. It waits for the masters of all groups that count: one that is away might be the only one
 /// without a topic.
 async fn equip(
     client: &Client,
@@ -89,7 +109,12 @@ async fn equip(
     broker: &ExpectedBroker,
 ) -> Result<bool, MastersError> {
     let own = Broker::new(client, instance.address.to_string(), TIMEOUT);
-    let others = desired.brokers.iter().filter(|(_, it)| it.client_address != broker.client_address);
+    let counts = |group: &str| {
+        let from = &broker.topics_from;
+        from.is_empty() || from.iter().chain([&broker.group]).any(|it| it.as_str() == group)
+    };
+    let brokers = || desired.brokers.iter().filter(|(group, _)| counts(group.as_str()));
+    let others = brokers().filter(|(_, it)| it.client_address != broker.client_address);
     for (_, other) in others.filter(|_| has_users(desired.acl.as_ref())) {
         let other = Broker::new(client, other.address.to_string(), TIMEOUT);
         MissingUsers::beside(&own, &other).await?.create(&own).await?;
@@ -97,9 +122,10 @@ async fn equip(
     if instance.launch.role == Role::Slave {
         return Ok(true);
     }
-    let info = masters::view(client, &desired.namesrvs).await?;
+    let mut info = masters::view(client, &desired.namesrvs).await?;
+    info.groups.retain(|group, _| counts(group));
     let is_there = |group: &BrokerName| info.address(group.as_str(), MASTER_ID).is_some();
-    if !desired.brokers.iter().all(|(group, _)| is_there(group)) {
+    if !brokers().all(|(group, _)| is_there(group)) {
         return Ok(false);
     }
     let masters = masters::masters(client, &info, &desired.cluster).await?;

@@ -7,7 +7,7 @@
 
 use super::{
     disk_gate, drained,
-    probe::{Service, Services},
+    probe::{Changed, Service, Services},
 };
 use crate::{
     peers::Peers,
@@ -66,6 +66,10 @@ pub struct Goal {
     /// The hosts that take part in config sync; empty without it. A master may go on without its slave only while this
     /// host hears from most of them.
     pub config_hosts: BTreeSet<HostName>,
+    /// The NameServers of `desired`, at the addresses that clients use.
+    pub public_namesrvs: Vec<SocketAddr>,
+    /// The agents of this cluster run the NameServers.
+    pub owns_namesrvs: bool,
     /// Nothing may be changed on this host yet.
     pub waits: bool,
 }
@@ -77,6 +81,7 @@ pub fn spawn(
     services: watch::Receiver<Services>,
     rounds: watch::Receiver<()>,
     reports: Option<Arc<RemoteReports>>,
+    changed: Changed,
 ) {
     let (host, agents) = (goals.borrow().desired.host.clone(), goals.borrow().agents.clone());
     let task = Task {
@@ -84,6 +89,7 @@ pub fn spawn(
         client: Client::new(TIMEOUT),
         began: Instant::now(),
         known: BTreeMap::new(),
+        changed,
     };
     tokio::spawn(task.run(goals, services, rounds));
 }
@@ -129,6 +135,7 @@ struct Task {
     client: Client,
     began: Instant,
     known: BTreeMap<InstanceName, Known>,
+    changed: Changed,
 }
 
 impl Task {
@@ -232,7 +239,7 @@ impl Task {
                 .as_ref()
                 .is_none_or(|(refused, again)| *refused != change || *again <= Instant::now())
             {
-                let done = set(&broker, name, &change).await;
+                let done = set(&broker, name, &change, &self.changed).await;
                 known.refused = done.err().map(|error| {
                     let keys = change.body().lines().collect::<Vec<_>>().join(", ");
                     let again = if matches!(error, RemotingError::NotApplied { .. }) { AGAIN } else { SOON };
@@ -299,7 +306,12 @@ fn wait_for(
 }
 
 /// Sets the keys that still differ. The probe may have read them before the last change.
-async fn set(broker: &Broker, name: &InstanceName, change: &OnlineConfig) -> Result<(), RemotingError> {
+async fn set(
+    broker: &Broker,
+    name: &InstanceName,
+    change: &OnlineConfig,
+    changed: &Changed,
+) -> Result<(), RemotingError> {
     let before = broker.config().await?;
     let value_of = |key: OnlineKey| before.get(key.name()).map(String::as_str).unwrap_or_default();
     let mut due = OnlineConfig::default();
@@ -311,6 +323,7 @@ async fn set(broker: &Broker, name: &InstanceName, change: &OnlineConfig) -> Res
         return Ok(());
     }
     broker.update_config(&due).await?;
+    changed.notify_one();
     for (key, value) in due.iter() {
         info!(instance = %name, "{name}: {key} = {value}, taken while it runs (was {})", value_of(key));
     }

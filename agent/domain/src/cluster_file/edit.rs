@@ -52,6 +52,13 @@ pub fn without_group(text: &str, group: &BrokerName, count: usize) -> Option<Str
     let mut file: DocumentMut = text.parse().ok()?;
     if let Some(groups) = list(&mut file, "group") {
         remove(groups, group.as_str());
+        for table in groups.iter_mut() {
+            let Some(from) = table.get_mut(TOPICS_FROM).and_then(Item::as_array_mut) else { continue };
+            from.retain(|name| name.as_str() != Some(group.as_str()));
+            if from.is_empty() {
+                table.remove(TOPICS_FROM);
+            }
+        }
         if groups.is_empty() {
             file.remove("group");
         }
@@ -60,11 +67,19 @@ pub fn without_group(text: &str, group: &BrokerName, count: usize) -> Option<Str
     Some(file.to_string())
 }
 
+const TOPICS_FROM: &str = "topics_from";
+
+/// Names the groups whose topics a new group begins with. `None` if the file cannot be read.
+pub fn with_topics_from(text: &str, group: &BrokerName, from: &[BrokerName]) -> Option<String> {
+    let from: toml_edit::Array = from.iter().map(BrokerName::as_str).collect();
+    with_keys_of_group(text, group, [(TOPICS_FROM, from)].into_iter())
+}
+
 /// Sets keys in the `[[group]]` of a group, which is added if there is none. `None` if the file cannot be read.
 pub(super) fn with_keys_of_group<'k>(
     text: &str,
     group: &BrokerName,
-    keys: impl Iterator<Item = (&'k str, &'k str)>,
+    keys: impl Iterator<Item = (&'k str, impl Into<toml_edit::Value>)>,
 ) -> Option<String> {
     let mut file: DocumentMut = text.parse().ok()?;
     if !file.contains_key("group") {

@@ -16,7 +16,7 @@ mod topics;
 
 pub use acl::AclFile;
 pub use address::addresses;
-pub use edit::{with_groups, with_host, without_group, without_host};
+pub use edit::{with_groups, with_host, with_topics_from, without_group, without_host};
 pub use parse::parse;
 pub use reader::{At, Properties, Section, document};
 pub use rename::renamed;
@@ -272,6 +272,8 @@ pub struct GroupFile {
     pub name: Option<At<BrokerName>>,
     /// The hosts of the master and the slave, in this order; or those of all members.
     pub hosts: Option<At<Vec<At<HostName>>>>,
+    /// The groups whose topics its master begins with.
+    pub topics_from: Option<At<Vec<At<BrokerName>>>>,
     /// The release that its brokers run, and where it comes from.
     pub version: Option<At<Version>>,
     pub source: Option<At<String>>,

@@ -220,6 +220,7 @@ fn read_group(section: &Section<'_, '_>) -> GroupFile {
     }
     GroupFile {
         name: section.parsed("name", "bad-name"),
+        topics_from: section.list("topics_from", "bad-name"),
         hosts: section.list("hosts", "bad-name"),
         version: section.parsed("version", "bad-version"),
         source: section.text("source"),

@@ -60,6 +60,8 @@ pub struct ExpectedBroker {
     pub elections: Option<Elections>,
     /// The group is about to leave the cluster, and accepts no messages.
     pub is_retiring: bool,
+    /// The groups whose topics a new master needs before it accepts messages; empty if the file names none.
+    pub topics_from: Vec<BrokerName>,
     /// A slave that lags by no more than this counts as in sync.
     pub max_lag: Size,
     /// Sends wait for slaves.
@@ -169,6 +171,7 @@ pub(super) fn broker(
     let is_told = sync && seat.role() == Role::Master && version.is_5();
     // Values with a secret key are not compared. If the key is wrong, the broker rejects it.
     let config = lines.iter().filter(|(_, value)| !acl::has_secret(value)).cloned().collect();
+    let named = topology.named_groups.iter().find(|named| named.name == seat.group);
     ExpectedBroker {
         cluster: topology.name.to_string(),
         group: seat.group.clone(),
@@ -178,6 +181,7 @@ pub(super) fn broker(
         timeline: placement.timelines.get(&seat.group).cloned(),
         elections,
         is_retiring: placement.retiring.contains_key(&seat.group),
+        topics_from: named.map(|named| named.topics_from.clone()).unwrap_or_default(),
         max_lag: topology.max_lag,
         sync,
         in_sync: topology.in_sync,

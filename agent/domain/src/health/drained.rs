@@ -1,7 +1,7 @@
 //! Reports the instances of a drained host: they run, but clients must not use them.
 
 use super::{
-    finding::{DRAINED, GROUP_LEAVES, READ_ONLY},
+    finding::{DRAINED, GROUP_LEAVES, NEW_MASTER, READ_ONLY},
     report::{InstanceReport, State},
 };
 use crate::{desired::Instance, placement::drained::Drained, vocabulary::Timestamp};
@@ -42,7 +42,15 @@ fn leaves(report: &mut InstanceReport) {
     }
 }
 
-/// Returns whether the drain is the only thing that keeps an instance from serving.
+/// Reports that a master is fenced because it is new.
+pub fn is_new(instance: &Instance, report: &mut InstanceReport) {
+    let groups: Vec<&str> = instance.broker.iter().flat_map(|it| &it.topics_from).map(|it| it.as_str()).collect();
+    for cause in report.reasons.iter_mut().filter(|cause| READ_ONLY.is(cause)) {
+        *cause = NEW_MASTER.with(&[("groups", &groups.join(", "))]);
+    }
+}
+
+/// Returns whether the agent's own fence is the only thing that keeps an instance from serving.
 pub fn could_serve(report: &InstanceReport) -> bool {
-    report.answers && report.reasons.iter().all(|cause| DRAINED.is(cause))
+    report.answers && report.reasons.iter().all(|cause| DRAINED.is(cause) || NEW_MASTER.is(cause))
 }

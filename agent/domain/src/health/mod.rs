@@ -12,6 +12,7 @@ pub mod forecast;
 pub mod hang;
 pub mod in_sync;
 pub mod lag;
+pub mod listing;
 pub mod lost_host;
 mod member;
 pub mod namesrv;

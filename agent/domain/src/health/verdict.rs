@@ -25,8 +25,14 @@ pub enum Verdict {
 }
 
 /// Reasons why a master that answers accepts no messages.
-const REFUSES: [&str; 5] =
-    [finding::DRAINED.id, finding::DISK_REFUSES.id, finding::SENDS_HELD.id, finding::LOG_GAP.id, finding::READ_ONLY.id];
+const REFUSES: [&str; 6] = [
+    finding::NEW_MASTER.id,
+    finding::DRAINED.id,
+    finding::DISK_REFUSES.id,
+    finding::SENDS_HELD.id,
+    finding::LOG_GAP.id,
+    finding::READ_ONLY.id,
+];
 /// Also such a reason, but only where controllers say who is in sync. A DLedger group is only seen from outside.
 const TOO_FEW: &str = finding::TOO_FEW_IN_SYNC.id;
 /// Findings with which a group may have a master that this member's host does not see.

@@ -200,6 +200,18 @@ mod tests {
     }
 
     #[test]
+    fn topics_come_from_a_group_that_exists_and_that_group_may_leave_later() {
+        let [a, b, x]: [BrokerName; 3] = ["broker-a", "broker-b", "broker-x"].map(|name| name.parse().unwrap());
+        let with =
+            |from: &BrokerName| crate::cluster_file::with_topics_from(FILE, &b, std::slice::from_ref(from)).unwrap();
+        assert!([&b, &x].iter().all(|from| place(&read(&with(from)).unwrap(), None).is_err()));
+        let (text, placement) = after(&with(&a), &Operation::Retire { group: a.clone(), why: String::new() }).unwrap();
+        let leave = Operation::RemoveGroup { group: a };
+        let (text, placement) = leave.carried_out(&text, &read(&text).unwrap(), &placement).unwrap();
+        assert_eq!(place(&read(&text).unwrap(), Some(&placement)).unwrap(), placement);
+    }
+
+    #[test]
     fn what_cannot_be_done_is_refused_with_what_can() {
         let error = |file: &str, operation: &Operation| after(file, operation).unwrap_err().to_string();
         assert_eq!(

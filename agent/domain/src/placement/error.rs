@@ -6,6 +6,8 @@ use crate::vocabulary::{BrokerName, HostName, Role};
 pub enum PlacementError {
     #[error("{}", text!("no host can run brokers", "没有主机可以运行 broker"))]
     NoBrokerHost,
+    #[error("{}", text!("{group} cannot get its topics from {from}: the cluster has no other group of that name. Correct or delete its topics_from", "{group} 无法从 {from} 得到主题：集群中没有叫这个名字的其他组。请改正或删除它的 topics_from"))]
+    NoTopicsFrom { group: BrokerName, from: BrokerName },
     /// All other hosts are missing or excluded.
     #[error("{}", text!("no host is left for the slave of {group}: it cannot run on its master's host", "没有主机可以运行 {group} 的从节点：它不能与主节点在同一台主机上"))]
     NoHostForSlave {

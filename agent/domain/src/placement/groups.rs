@@ -32,6 +32,11 @@ pub(super) fn group_names(
             names.push(name);
         }
     }
+    for group in &topology.named_groups {
+        if let Some(from) = group.topics_from.iter().find(|from| **from == group.name || !names.contains(from)) {
+            return Err(PlacementError::NoTopicsFrom { group: group.name.clone(), from: from.clone() });
+        }
+    }
     Ok(names)
 }
 

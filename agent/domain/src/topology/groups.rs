@@ -102,6 +102,7 @@ pub(super) fn read_groups(
         .filter_map(|(group, release)| {
             Some(NamedGroup {
                 release,
+                topics_from: group.topics_from.iter().flat_map(|list| &list.value).map(|it| it.value.clone()).collect(),
                 name: group.name.as_ref()?.value.clone(),
                 hosts: group.hosts.as_ref().map(|list| list.value.iter().map(|name| name.value.clone()).collect()),
             })

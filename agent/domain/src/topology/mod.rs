@@ -111,6 +111,8 @@ pub struct NamedGroup {
     pub name: BrokerName,
     /// The hosts that the group is pinned to: the master's, then the slave's; or those of all members.
     pub hosts: Option<Vec<HostName>>,
+    /// The groups whose topics its master begins with; empty if the file names none.
+    pub topics_from: Vec<BrokerName>,
     /// The release that its brokers run; `None` if they run that of the cluster.
     pub release: Option<Release>,
 }

@@ -1,10 +1,10 @@
 //! `group add`, `group remove`, `group recommission`, `host add` and `host remove`: the cluster grows or shrinks. Each command edits the
 //! committed cluster file, so nobody has to.
 
-use super::{AddHost, Planned, RemoveGroup, RemoveHost, committed::Committed, drain::is_still};
+use super::{AddHost, NewGroups, Planned, RemoveGroup, RemoveHost, committed::Committed, drain::is_still};
 use crate::{
     cli::{
-        apply::unwrapped,
+        apply::{all_can_fence, unwrapped},
         changes, exit_code,
         language::{safe, say},
         orders::Order,
@@ -17,15 +17,15 @@ use crate::{
 };
 use anyhow::{Context, bail};
 use rocketmq_agent_domain::{
-    cluster_file::{choices::SyncPolicy, with_groups, with_host, without_host},
+    cluster_file::{choices::SyncPolicy, with_groups, with_host, with_topics_from, without_host},
     language::Text,
     operations::membership::{Operation, OperationError},
-    placement::drained::Drained,
+    placement::{Placement, drained::Drained},
     rollout::ROUTES_AGE,
     vocabulary::{BrokerName, HostName},
 };
 use std::{
-    collections::BTreeMap,
+    collections::{BTreeMap, BTreeSet},
     io::{self, Write},
     path::Path,
     process::ExitCode,
@@ -41,20 +41,20 @@ const UNREADABLE: Text = Text::fixed(
 );
 
 impl Committed {
-    pub async fn add_group(mut self, how: Planned) -> anyhow::Result<ExitCode> {
+    pub async fn add_group(mut self, new: NewGroups) -> anyhow::Result<ExitCode> {
         let document = self.held.document();
         let text = with_groups(document.text(), document.placement().groups() + 1).context(UNREADABLE)?;
-        let ended = self.edit(text, &how).await?;
+        let ended = self.grow(text, new).await?;
         Ok(ended.unwrap_or(exit_code::code(exit_code::OK)))
     }
 
     pub async fn add_host(mut self, add: AddHost) -> anyhow::Result<ExitCode> {
-        let AddHost { host, address, zone, how } = add;
+        let AddHost { host, address, zone, groups } = add;
         if self.topology()?.host(&host).is_some() {
             return Err(OperationError::KnownHost(host).into());
         }
         let text = with_host(self.held.document().text(), &host, &address, zone.as_ref()).context(UNREADABLE)?;
-        if let Some(code) = self.edit(text, &how).await? {
+        if let Some(code) = self.grow(text, groups).await? {
             return Ok(code);
         }
         say(text!(
@@ -62,6 +62,27 @@ impl Committed {
             "在 {host} 上安装软件包；后续步骤见 docs/grow-and-shrink.md"
         ))?;
         Ok(exit_code::code(exit_code::OK))
+    }
+
+    /// Commits a larger cluster, in which each new group knows where its topics come from.
+    async fn grow(&mut self, mut text: String, new: NewGroups) -> anyhow::Result<Option<ExitCode>> {
+        let groups = |of: &Placement| of.brokers.iter().map(|seat| seat.group.clone()).collect::<BTreeSet<_>>();
+        let before = groups(self.held.document().placement());
+        let from: Vec<BrokerName> = match new.from {
+            Some(group) if before.contains(&group) => vec![group],
+            Some(group) => bail!(text!("there is no broker group {group}", "没有 broker 组 {group}")),
+            None => before.iter().cloned().collect(),
+        };
+        let next = proposal::cluster(&self.held, Path::new("cluster.toml"), text.clone()).map_err(unwrapped)?;
+        for group in groups(&next.placement).difference(&before) {
+            all_can_fence(&self.client.status().await?.hosts)?;
+            text = with_topics_from(&text, group, &from).context(UNREADABLE)?;
+            say(text!(
+                "{group} accepts messages when it has its topics. Older agents cannot read a file with topics_from",
+                "{group} 得到主题之后才接收消息。较旧的 agent 读不懂含有 topics_from 的文件"
+            ))?;
+        }
+        self.edit(text, &new.how).await
     }
 
     /// Hands the host's masters over, and takes the host out of the cluster file. The other hosts get new slaves for its groups.

@@ -30,6 +30,8 @@ pub enum RequestCode {
     GetAllConsumerOffset = 43,
     /// Reads how far each delay level has been delivered (broker).
     GetAllDelayOffset = 45,
+    /// Sets one key of a NameServer's KV configuration.
+    PutKvConfig = 100,
     /// Removes a broker from a NameServer.
     UnregisterBroker = 104,
     /// Reads the brokers and queues of a topic (NameServer).
@@ -40,6 +42,8 @@ pub enum RequestCode {
     UpdateAndCreateSubscriptionGroup = 200,
     /// Reads every consumer group's configuration (broker).
     GetAllSubscriptionGroupConfig = 201,
+    /// Reads one namespace of a NameServer's KV configuration.
+    GetKvListByNamespace = 219,
     /// Stores one message (broker). This is the short-key form of code 10.
     SendMessageV2 = 310,
     /// Changes configuration keys of a running NameServer.
@@ -88,11 +92,13 @@ impl RequestCode {
             Self::GetMinOffset => "GET_MIN_OFFSET",
             Self::GetAllConsumerOffset => "GET_ALL_CONSUMER_OFFSET",
             Self::GetAllDelayOffset => "GET_ALL_DELAY_OFFSET",
+            Self::PutKvConfig => "PUT_KV_CONFIG",
             Self::UnregisterBroker => "UNREGISTER_BROKER",
             Self::GetRouteInfoByTopic => "GET_ROUTEINFO_BY_TOPIC",
             Self::GetBrokerClusterInfo => "GET_BROKER_CLUSTER_INFO",
             Self::UpdateAndCreateSubscriptionGroup => "UPDATE_AND_CREATE_SUBSCRIPTIONGROUP",
             Self::GetAllSubscriptionGroupConfig => "GET_ALL_SUBSCRIPTIONGROUP_CONFIG",
+            Self::GetKvListByNamespace => "GET_KVLIST_BY_NAMESPACE",
             Self::SendMessageV2 => "SEND_MESSAGE_V2",
             Self::UpdateNamesrvConfig => "UPDATE_NAMESRV_CONFIG",
             Self::GetNamesrvConfig => "GET_NAMESRV_CONFIG",

@@ -15,6 +15,16 @@ use super::{
     Client, RemotingError, Request, RequestCode, ResponseCode, endpoint::Endpoint, json, properties, route::TopicRoute,
 };
 
+/// `NamesrvUtil.NAMESPACE_ORDER_TOPIC_CONFIG`, 4.5-5.5.0.
+const ORDER_TOPICS: &str = "ORDER_TOPIC_CONFIG";
+
+/// The answer to code 219.
+#[derive(Deserialize)]
+struct KvTable {
+    #[serde(default, deserialize_with = "json::or_default")]
+    table: BTreeMap<String, String>,
+}
+
 /// A NameServer's address and the timeout of each call to it.
 #[derive(Debug, Clone)]
 pub struct NameServer {
@@ -97,6 +107,29 @@ impl NameServer {
             Err(error) if error.response_code() == Some(ResponseCode::TOPIC_NOT_EXIST) => Ok(None),
             Err(error) => Err(error),
         }
+    }
+
+    /// Returns the queues of each ordered topic, such as `broker-a:4;broker-b:4` (code 219). `None` if this NameServer never
+    /// had an ordered topic.
+    ///
+    /// # Errors
+    /// See [`NameServer::cluster_info`].
+    pub async fn order_topics(&self) -> Result<Option<BTreeMap<String, String>>, RemotingError> {
+        let request = Request::new(RequestCode::GetKvListByNamespace).field("namespace", ORDER_TOPICS);
+        match self.endpoint.read(request).await {
+            Ok(KvTable { table }) => Ok(Some(table)),
+            Err(error) if error.response_code() == Some(ResponseCode::QUERY_NOT_FOUND) => Ok(None),
+            Err(error) => Err(error),
+        }
+    }
+
+    /// Sets the queues of an ordered topic (code 100). The NameServer keeps them on its disk.
+    ///
+    /// # Errors
+    /// See [`Client::call`].
+    pub async fn set_order_topic(&self, topic: &str, queues: &str) -> Result<(), RemotingError> {
+        let request = Request::new(RequestCode::PutKvConfig).field("namespace", ORDER_TOPICS);
+        self.endpoint.call(request.field("key", topic).field("value", queues)).await.map(drop)
     }
 
     /// Removes a broker from this NameServer at once (code 104). Use it for a broker whose host is gone: a live broker

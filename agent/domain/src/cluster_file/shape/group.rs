@@ -14,6 +14,12 @@ pub(super) const GROUP: &[Key] = &[
         "The hosts of the group: the master's first, then those of its slaves. In the modes `controller` and `dledger`, the hosts of all members.",
     ),
     key(
+        "topics_from",
+        Kind::Texts,
+        "all other groups",
+        "A new master gets the topics that all these groups have, and their consumer groups. With this key, it accepts no sends before that. `rocketmq-agent group add` and `host add` set it.",
+    ),
+    key(
         "version",
         Kind::Text,
         "`rocketmq.version`",

@@ -96,6 +96,10 @@ meanings! {
         "A NameServer does not answer, so it is unknown whether the broker is registered there." => "某个 NameServer 没有回答，所以不知道它有没有这个 broker。",
         "Clients that know only this NameServer find no broker." => "列表中只有那个 NameServer 的客户端什么也找不到。",
         "Check that NameServer: `rocketmq-agent status`, then `rocketmq-agent doctor reach`." => "查看那个 NameServer：先 `rocketmq-agent status`，再 `rocketmq-agent doctor reach`。";
+    "new-master":
+        "The master of a new group waits for its topics, consumer groups and users." => "新组的主节点在等待它的主题、消费组和用户。",
+        "Clients do not send to it yet. The other masters take all messages." => "客户端还不会向它发送。其他主节点接收全部消息。",
+        "Wait a minute. If it stays, check its slave and the masters that `topics_from` names." => "等待一分钟。如果一直如此，请检查它的从节点和 `topics_from` 所写的主节点。";
     "no-history":
         "A slave lacks the messages that its master stored before the slave was added." => "从节点没有它开始之前主节点存储的消息。",
         "A new slave starts at the master's last commit log file. Older messages exist only on the master." => "新的从节点从主节点最后一个 commit log 文件开始；更早的只在主节点上。",

@@ -103,6 +103,11 @@ findings! {
         "`rocketmq-agent group remove {group}` finishes it, `group recommission {group}` keeps the group"
         => "{group} 正在移除：客户端发送到其他组，并读完这个组剩下的消息",
         "`rocketmq-agent group remove {group}` 完成移除，`group recommission {group}` 保留这个组";
+    NEW_MASTER: "new-master",
+        "it is new, and accepts no messages until it has the topics of {groups}",
+        "wait: it gets them when its slave is in sync and those masters answer"
+        => "它是新的主节点，得到 {groups} 的主题之前不接收消息",
+        "请等待：它的从节点同步并且那些主节点回答之后，它就会得到";
     READ_ONLY: "read-only",
         "it accepts no messages, because it runs with brokerPermission = {permission}",
         "restart it, or run `mqadmin updateBrokerConfig -k brokerPermission -v 6`: somebody removed its write permission online"
