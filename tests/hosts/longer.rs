@@ -72,6 +72,7 @@ pub fn more() -> Vec<Suite<Lab>> {
                 bring_up::the_package_and_one_file_bring_up_four_brokers_in_sync,
                 switchover::an_interrupted_switchover_gives_the_master_its_writers_back,
                 switchover::a_switchover_fails_no_send_and_delivers_delayed_messages_once,
+                drains::a_drain_counts_what_bypasses_the_fence_and_does_not_wait_for_it,
                 wake_up::a_wake_up_that_was_interrupted_is_finished,
                 bring_up::stopping_the_hosts_leaves_no_abort_file,
             ],
@@ -82,6 +83,7 @@ pub fn more() -> Vec<Suite<Lab>> {
             claims: claims![Lab:
                 bring_up::the_package_and_one_file_bring_up_four_brokers_in_sync,
                 growth::clients_find_a_new_host_only_when_it_has_routes_and_topics,
+                drains::a_second_host_is_drained_only_by_force,
                 bring_up::stopping_the_hosts_leaves_no_abort_file,
             ],
         },

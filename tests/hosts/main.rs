@@ -14,6 +14,7 @@ mod crashes;
 mod disk;
 mod disks;
 mod doctor;
+mod drains;
 mod faults;
 mod given_up;
 mod growth;

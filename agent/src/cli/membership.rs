@@ -163,6 +163,8 @@ pub(super) struct Drain {
     duration: Option<Span>,
     #[arg(long, help = help!("Also where some clients cannot send meanwhile", "即使这期间有些客户端不能发送"))]
     accept_outage: bool,
+    #[arg(long, help = help!("Also if another host is drained", "即使另一台主机已在维护中"))]
+    force: bool,
     #[command(flatten)]
     how: Planned,
 }

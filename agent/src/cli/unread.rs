@@ -5,8 +5,8 @@ use super::{exit_code, language::say, running};
 use crate::{
     config::{cluster::Cluster, settings::Settings},
     rocketmq::{
-        acl,
-        remoting::{Broker, NameServer, RequestCode},
+        acl, backlog,
+        remoting::{Broker, NameServer},
     },
 };
 use anyhow::{Context, bail};
@@ -83,17 +83,20 @@ pub(super) async fn of_leaving(held: &Document, next: &Cluster) -> Leaving {
 }
 
 pub(super) fn in_words(group: &BrokerName, unread: &BTreeMap<String, u64>) -> Option<Text> {
-    let total: u64 = unread.values().sum();
-    let named: Vec<String> = unread.iter().take(NAMED).map(|(name, count)| format!("{name}: {count}")).collect();
-    let more = unread.len().saturating_sub(NAMED);
-    let more = if more > 0 { text!(", and {more} more", "，另有 {more} 个消费组") } else { Text::default() };
+    let counts = counted(unread)?;
+    Some(text!("unread messages of {group}: {counts}", "{group} 上没有被读取的消息：{counts}"))
+}
+
+/// Returns the sum with its largest parts, such as `5 (G: 3, H: 2)`; `None` if it is 0.
+pub(super) fn counted(parts: &BTreeMap<String, u64>) -> Option<Text> {
+    let total: u64 = parts.values().sum();
+    let mut parts = Vec::from_iter(parts);
+    parts.sort_by_key(|(_, count)| std::cmp::Reverse(**count));
+    let named: Vec<String> = parts.iter().take(NAMED).map(|(name, count)| format!("{name}: {count}")).collect();
+    let more = parts.len().saturating_sub(NAMED);
+    let more = if more > 0 { text!(", and {more} more", "，另有 {more} 个") } else { Text::default() };
     let named = named.join(", ");
-    (total > 0).then(|| {
-        text!(
-            "unread messages of {group}: {total} ({named}{more})",
-            "{group} 上还有 {total} 条消息没有被读取（{named}{more}）"
-        )
-    })
+    (total > 0).then(|| text!("{total} ({named}{more})", "{total} 条（{named}{more}）"))
 }
 
 /// Returns how many messages each consumer group has not consumed, of the topics that it has ever consumed there.
@@ -106,7 +109,7 @@ pub(super) async fn unread_on(
     let mut ends = BTreeMap::new();
     let mut unread = BTreeMap::new();
     for (entry, queues) in broker.consumer_offsets().await? {
-        let Some((topic, group)) = entry.split_once('@') else { continue };
+        let Some((topic, group)) = entry.split_once('@').filter(|(topic, _)| !backlog::counts(topic)) else { continue };
         for (queue, offset) in queues {
             let key = (topic.to_owned(), queue);
             let end = match ends.get(&key) {
@@ -119,11 +122,11 @@ pub(super) async fn unread_on(
             }
         }
     }
-    unread.extend(delayed(&broker).await?);
+    unread.extend(backlog::of(&broker).await?);
     Ok(unread)
 }
 
-async fn master(group: &BrokerName, topology: &Topology, placement: &Placement) -> anyhow::Result<Broker> {
+pub(super) async fn master(group: &BrokerName, topology: &Topology, placement: &Placement) -> anyhow::Result<Broker> {
     let client = acl::client(topology, placement, TIMEOUT)?;
     for namesrv in namesrv_addresses(topology, placement, |host| host.address) {
         let info = NameServer::new(&client, namesrv.to_string(), TIMEOUT).cluster_info().await;
@@ -156,25 +159,4 @@ pub(super) async fn never_read(
         found.extend(u64::try_from(count).ok().filter(|count| *count > 0).map(|count| (topic, count)));
     }
     Ok(found)
-}
-
-/// The topic of delayed messages, with one queue per level (`ScheduleMessageService`, 4.5-5.5.0).
-const DELAYED: &str = "SCHEDULE_TOPIC_XXXX";
-const LEVELS: u32 = 18;
-/// The topic of messages with a time of their own (5.x), and the number of those that wait (`prepareRuntimeInfo`).
-const TIMER: &str = "rmq_sys_wheel_timer";
-const TIMER_WAITS: &str = "timerCongestNum";
-
-/// Returns the messages that no consumer could read yet, by RocketMQ's topic for them.
-async fn delayed(broker: &Broker) -> anyhow::Result<BTreeMap<String, u64>> {
-    let table = broker.table(RequestCode::GetAllDelayOffset).await?;
-    let mut waiting = 0;
-    for level in 1..=LEVELS {
-        let delivered = table["offsetTable"][level.to_string()].as_i64().unwrap_or_default();
-        let left = broker.max_offset(DELAYED, level - 1).await? - delivered;
-        waiting += u64::try_from(left).unwrap_or_default();
-    }
-    let timer = broker.runtime_info().await?.raw.get(TIMER_WAITS).and_then(|count| count.parse().ok());
-    let all = [(DELAYED, waiting), (TIMER, timer.unwrap_or_default())];
-    Ok(all.into_iter().filter(|(_, count)| *count > 0).map(|(topic, count)| (topic.to_owned(), count)).collect())
 }

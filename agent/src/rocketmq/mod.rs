@@ -1,6 +1,7 @@
 //! Talks to RocketMQ, reads its files and installs its releases.
 
 pub mod acl;
+pub mod backlog;
 pub mod distribution;
 pub mod grpc;
 pub mod masters;

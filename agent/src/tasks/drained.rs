@@ -78,7 +78,7 @@ mod tests {
         let vm1 = "vm1".parse().unwrap();
         let of = |placement: &Placement| desired(&topology, placement, &vm1, &facts).unwrap();
         let placement = place(&topology, None).unwrap();
-        let drained = of(&placement.drain(&vm1, Drained { why: String::new(), until: None }).unwrap());
+        let drained = of(&placement.drain(&vm1, Drained { why: String::new(), until: None }, false).unwrap());
         let serves = of(&placement);
         let permission = |desired: &Desired, name: &str, has: &str| {
             let running = BTreeMap::from([(PERMISSION.to_owned(), has.to_owned())]);

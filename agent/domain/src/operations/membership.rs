@@ -43,6 +43,9 @@ pub enum Operation {
         host: HostName,
         /// The reason, and for how long.
         drained: Drained,
+        /// Also if another host is drained.
+        #[serde(default)]
+        force: bool,
     },
     /// A drained host is back.
     Undrain {
@@ -108,7 +111,9 @@ impl Operation {
         }
         match self {
             Self::Drain { host, .. } if topology.host(host).is_none() => Err(OperationError::UnknownHost(host.clone())),
-            Self::Drain { host, drained } => Ok((text.to_owned(), placement.drain(host, drained.clone())?)),
+            Self::Drain { host, drained, force } => {
+                Ok((text.to_owned(), placement.drain(host, drained.clone(), *force)?))
+            }
             Self::Retire { group, why } => Ok((text.to_owned(), placement.retire(group, why.clone())?)),
             Self::Recommission { group } => Ok((text.to_owned(), placement.recommission(group)?)),
             Self::RemoveGroup { group } => {

@@ -20,7 +20,7 @@ pub struct Drained {
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum NotDrained {
     /// Another host is drained, so there might be no master left for sends.
-    #[error("{}", text!("{_0} is drained already: one host at a time", "{_0} 已在维护中：一次只能一台主机"))]
+    #[error("{}", text!("{_0} is drained already: undrain it first, or drain a second host with `host drain --force`", "{_0} 已在维护中：请先结束它的维护，或用 `host drain --force` 再维护一台主机"))]
     Another(HostName),
     /// The groups elect their masters, so a drain has nothing to do.
     #[error("{}", text!("the groups of this cluster elect their masters: switch the host off, and another member takes over", "这个集群的组自己选举主节点：关闭主机即可，另一个成员会接替"))]
@@ -34,12 +34,12 @@ impl Placement {
     /// Drains a host.
     ///
     /// # Errors
-    /// Another host is drained, or the groups elect their masters.
-    pub fn drain(&self, host: &HostName, drained: Drained) -> Result<Self, NotDrained> {
+    /// Another host is drained and this is not forced, or the groups elect their masters.
+    pub fn drain(&self, host: &HostName, drained: Drained, force: bool) -> Result<Self, NotDrained> {
         if self.brokers.iter().any(|seat| seat.elected) {
             return Err(NotDrained::Elected);
         }
-        if let Some(other) = self.drained.keys().find(|other| *other != host) {
+        if let Some(other) = self.drained.keys().find(|other| *other != host && !force) {
             return Err(NotDrained::Another(other.clone()));
         }
         let mut next = self.clone();
@@ -86,9 +86,10 @@ mod tests {
         let first = place(&topology, None).unwrap();
         let [vm1, vm2] = ["vm1", "vm2"].map(|name| name.parse::<HostName>().unwrap());
         let drained = Drained { why: "more memory".to_owned(), until: None };
-        let next = first.drain(&vm2, drained.clone()).unwrap();
+        let next = first.drain(&vm2, drained.clone(), false).unwrap();
         assert_eq!(place(&topology, Some(&next)).unwrap(), next);
-        assert_eq!(next.drain(&vm1, drained), Err(NotDrained::Another(vm2.clone())));
+        assert_eq!(next.drain(&vm1, drained.clone(), true).unwrap().drained.len(), 2);
+        assert_eq!(next.drain(&vm1, drained, false), Err(NotDrained::Another(vm2.clone())));
         assert_eq!(next.masters_on(&vm2).map(BrokerName::as_str).collect::<Vec<_>>(), ["broker-b"]);
         assert_eq!(next.slaves_on(&vm2).collect::<Vec<_>>(), [(&"broker-a".parse().unwrap(), &vm1)]);
         assert_eq!(next.undrain(&vm2).unwrap(), first);

@@ -5,14 +5,20 @@ use crate::{
     cli::{
         exit_code,
         language::{complain, say},
-        status,
+        status, unread,
     },
     host::clock,
+    rocketmq::backlog,
 };
 use anyhow::bail;
 use rocketmq_agent_domain::{
     cluster_file::choices::SyncPolicy,
-    health::{cluster::ClusterReport, drained::could_serve, report::HostView},
+    health::{
+        cluster::ClusterReport,
+        drained::could_serve,
+        report::{HostView, InstanceReport},
+    },
+    language::Text,
     operations::membership::Operation,
     placement::{MASTER_ID, drained::Drained},
     register::document::Document,
@@ -28,20 +34,21 @@ use std::{
 use tokio::time::sleep;
 
 const BETWEEN: Duration = Duration::from_secs(1);
-/// After this time, the remaining writes are the brokers' own: delayed messages, retries.
+/// How long the commands wait for clients to leave, and for a host to return.
 const PATIENCE: Duration = Duration::from_secs(300);
 
 impl Committed {
     /// Sends clients elsewhere, and says when the host can be switched off.
     pub async fn drain(mut self, drain: Drain) -> anyhow::Result<ExitCode> {
-        let Drain { host, duration, accept_outage, how } = drain;
+        let Drain { host, duration, accept_outage, force, how } = drain;
         let (document, topology) = (self.held.document().clone(), self.topology()?);
         let until = duration.map(|Span(duration)| clock::now() + duration);
-        let operation = Operation::Drain { host: host.clone(), drained: Drained { why: how.message.clone(), until } };
+        let operation =
+            Operation::Drain { host: host.clone(), drained: Drained { why: how.message.clone(), until }, force };
         operation.carried_out(document.text(), &topology, document.placement())?;
-        // If the host is already drained, other masters run without their slaves, and would not count as ready.
         let is_whole = document.placement().drained.contains_key(&host) || self.others_are_ready(&host).await?;
-        if (effects(&document, &topology, &host)? || !is_whole) && !accept_outage {
+        let is_outage = effects(&document, &topology, &host)? | hides_a_group(&document, &host)?;
+        if (is_outage || !is_whole) && !accept_outage {
             complain(text!(
                 "nothing was changed: --accept-outage goes on",
                 "没有做任何更改：加上 --accept-outage 会继续"
@@ -53,6 +60,19 @@ impl Committed {
         }
         self.commit(operation, None, &how.message).await?;
         self.until_drained(&topology, &host).await?;
+        for group in document.placement().masters_on(&host) {
+            match self.backlog(&topology, group).await {
+                Ok(None) => {}
+                Ok(Some(counts)) => say(text!(
+                    "{group}: delayed, transactional and retry messages that may wait until {host} is back: {counts}",
+                    "{group}：可能要等到 {host} 回来的延迟、事务和重试消息：{counts}"
+                ))?,
+                Err(error) => say(text!(
+                    "{group}: cannot count its delayed messages: {error:#}",
+                    "{group}：无法统计它的延迟消息：{error:#}"
+                ))?,
+            }
+        }
         say(text!(
             "{host} can be switched off. When it is back: `rocketmq-agent host undrain {host}`",
             "{host} 可以关闭了。它回来之后：`rocketmq-agent host undrain {host}`"
@@ -68,12 +88,19 @@ impl Committed {
             return Ok(code);
         }
         say(text!("{host} is waited for until it has all messages", "等待 {host} 拥有全部消息"))?;
+        // A group is never whole while another drained host has a member. Two such hosts would wait for each other.
+        let placement = document.placement();
+        let is_away = |other: &HostName| *other != host && placement.drained.contains_key(other);
+        let is_back = |it: &InstanceReport| {
+            let mut members = placement.brokers.iter().filter(|seat| seat.group.as_str() == it.instance.as_str());
+            could_serve(it) || it.answers && members.any(|seat| is_away(&seat.host))
+        };
         let began = Instant::now();
         loop {
             let report = status::of_agent(self.agent).await.ok();
             let hosts = report.iter().flat_map(|report| &report.hosts).filter(|view| view.unknown_since.is_none());
             let own = hosts.filter(|view| view.host == host).find_map(|view| view.report.as_ref());
-            let late = own.map(|report| report.instances.iter().find(|it| !could_serve(it)));
+            let late = own.map(|report| report.instances.iter().find(|it| !is_back(it)));
             match late {
                 Some(None) => break,
                 Some(Some(it)) if began.elapsed() > PATIENCE => {
@@ -98,9 +125,15 @@ impl Committed {
     /// Returns whether the hosts that will take the clients are ready.
     async fn others_are_ready(&self, host: &HostName) -> anyhow::Result<bool> {
         let report = status::of_agent(self.agent).await?;
-        let is_ready =
-            |view: &&HostView| view.unknown_since.is_none() && view.report.as_ref().is_some_and(|report| report.ready);
-        let ill = report.hosts.iter().filter(|view| view.host != *host).find(|view| !is_ready(view));
+        let drained = &self.held.document().placement().drained;
+        // A master that goes on without the slave of a drained host is not ready, but it serves.
+        let serves = |it: &InstanceReport| it.is_ready() || !drained.is_empty() && it.sync_lowered == Some(true);
+        let is_ready = |view: &&HostView| {
+            let report = view.report.as_ref().filter(|_| view.unknown_since.is_none());
+            report.is_some_and(|it| it.blocked.is_empty() && it.instances.iter().all(serves))
+        };
+        let mut others = report.hosts.iter().filter(|view| view.host != *host && !drained.contains_key(&view.host));
+        let ill = others.find(|view| !is_ready(view));
         if let Some(view) = ill {
             say(text!(
                 "{} is not ready: clients may find nobody while {host} is off",
@@ -109,6 +142,12 @@ impl Committed {
             ))?;
         }
         Ok(ill.is_none())
+    }
+
+    /// Counts the messages that a group's master still writes under its fence; `None` if there are none.
+    async fn backlog(&self, topology: &Topology, group: &BrokerName) -> anyhow::Result<Option<Text>> {
+        let master = unread::master(group, topology, self.held.document().placement()).await?;
+        Ok(unread::counted(&backlog::of(&master).await?))
     }
 
     pub fn topology(&self) -> anyhow::Result<Topology> {
@@ -127,7 +166,10 @@ impl Committed {
         let is_told = topology.needs_every_slave() && topology.version.is_5() && topology.sync == SyncPolicy::Available;
         let placement = self.held.document().placement();
         let masters: Vec<_> = placement.masters_on(host).collect();
-        let slaves: Vec<_> = placement.slaves_on(host).filter(|_| is_told).collect();
+        let slaves: Vec<_> = placement
+            .slaves_on(host)
+            .filter(|(_, master)| is_told && !placement.drained.contains_key(*master))
+            .collect();
         let (began, mut puts) = (Instant::now(), BTreeMap::new());
         loop {
             sleep(BETWEEN).await;
@@ -135,8 +177,13 @@ impl Committed {
             let alone = |(group, master): &(&BrokerName, &HostName)| {
                 status::instance_of(&report, group, master).is_some_and(|it| it.sync_lowered == Some(true))
             };
-            let is_still = masters.iter().all(|group| is_still(&mut puts, &report, group, host));
-            if began.elapsed() >= ROUTES_AGE && is_still && slaves.iter().all(alone) {
+            let mut is_drained = began.elapsed() >= ROUTES_AGE && slaves.iter().all(alone);
+            for group in &masters {
+                // A master with a backlog may never stand still. Its clients get time for two new routes instead.
+                is_drained &= is_still(&mut puts, &report, group, host)
+                    || began.elapsed() >= 2 * ROUTES_AGE && matches!(self.backlog(topology, group).await, Ok(Some(_)));
+            }
+            if is_drained {
                 return Ok(());
             }
             if began.elapsed() > PATIENCE {
@@ -152,7 +199,8 @@ impl Committed {
 /// Describes what a drain means for clients. Returns whether some cannot send meanwhile.
 fn effects(document: &Document, topology: &Topology, host: &HostName) -> anyhow::Result<bool> {
     let placement = document.placement();
-    let has_others = placement.brokers.iter().any(|seat| seat.broker_id == MASTER_ID && seat.host != *host);
+    let stays = |other: &HostName| other != host && !placement.drained.contains_key(other);
+    let has_others = placement.brokers.iter().any(|seat| seat.broker_id == MASTER_ID && stays(&seat.host));
     let waits = topology.needs_every_slave();
     let is_strict = waits && topology.sync == SyncPolicy::Strict;
     if !has_others {
@@ -168,7 +216,7 @@ fn effects(document: &Document, topology: &Topology, host: &HostName) -> anyhow:
         );
         say(&words)?;
     }
-    for (group, master) in placement.slaves_on(host).filter(|_| waits) {
+    for (group, master) in placement.slaves_on(host).filter(|(_, master)| waits && stays(master)) {
         let words = match topology.version.is_5() {
             _ if is_strict => text!(
                 "{group}: sends to {master} are not acknowledged while {host} is off (broker.sync = \"strict\")",
@@ -192,6 +240,22 @@ fn effects(document: &Document, topology: &Topology, host: &HostName) -> anyhow:
         ))?;
     }
     Ok(!has_others || is_strict && placement.slaves_on(host).next().is_some())
+}
+
+/// Names the groups whose other members are drained already. Returns whether there are any.
+fn hides_a_group(document: &Document, host: &HostName) -> anyhow::Result<bool> {
+    let (placement, mut hides) = (document.placement(), false);
+    for group in placement.brokers_on(host).map(|seat| &seat.group) {
+        let mut others = placement.members(group).filter(|seat| seat.host != *host).peekable();
+        if others.peek().is_some() && others.all(|seat| placement.drained.contains_key(&seat.host)) {
+            say(text!(
+                "{group}: all its members are on drained hosts, and nobody can read it while they are off",
+                "{group}：它的成员都在维护中的主机上，这些主机关闭期间谁也不能读取它"
+            ))?;
+            hides = true;
+        }
+    }
+    Ok(hides)
 }
 
 /// Returns whether a master has received no message for a while.

@@ -1,0 +1,59 @@
+//! Counts the messages that wait in RocketMQ's own topics. The broker or a consumer writes each of them again later, and no
+//! fence stops that.
+
+use super::remoting::{Broker, RemotingError, RequestCode, RuntimeInfo};
+use std::collections::BTreeMap;
+
+/// The topic of delayed messages, with one queue per level (`ScheduleMessageService`, 4.5-5.5.0).
+const DELAYED: &str = "SCHEDULE_TOPIC_XXXX";
+const LEVELS: u32 = 18;
+/// The topic of messages with a time of their own (5.x). POP keeps its unacknowledged deliveries there too.
+const TIMER: &str = "rmq_sys_wheel_timer";
+/// The topic of transactional messages, with one queue (`TransactionalMessageBridge`, 4.5-5.5.0).
+const HALF: &str = "RMQ_SYS_TRANS_HALF_TOPIC";
+const RETRY: &str = "%RETRY%";
+
+/// Returns whether [`of`] counts a topic that also has consumer offsets.
+pub fn counts(topic: &str) -> bool {
+    topic == HALF || topic.starts_with(RETRY)
+}
+
+/// Returns the delayed, timer, POP, half and retry messages of a master, by topic. Topics without any are left out.
+///
+/// # Errors
+/// The broker does not answer.
+pub async fn of(broker: &Broker) -> Result<BTreeMap<String, u64>, RemotingError> {
+    let mut found = BTreeMap::from([(TIMER.to_owned(), timers(&broker.runtime_info().await?))]);
+    let delivered = broker.table(RequestCode::GetAllDelayOffset).await?;
+    for level in 1..=LEVELS {
+        let offset = delivered["offsetTable"][level.to_string()].as_i64();
+        *found.entry(DELAYED.to_owned()).or_default() += left(broker, DELAYED, level - 1, offset).await?;
+    }
+    let (offsets, topics) = (broker.consumer_offsets().await?, broker.topics().await?);
+    let retries = topics.iter().filter(|(topic, _)| topic.starts_with(RETRY));
+    for (topic, queues) in retries.map(|(topic, it)| (topic.as_str(), it.read_queue_nums)).chain([(HALF, 1)]) {
+        let prefix = format!("{topic}@");
+        let readers = offsets.range(prefix.clone()..).take_while(|(entry, _)| entry.starts_with(&prefix));
+        for queue in 0..queues {
+            let offset = readers.clone().filter_map(|(_, queues)| queues.get(&queue).copied()).min();
+            *found.entry(topic.to_owned()).or_default() += left(broker, topic, queue, offset).await?;
+        }
+    }
+    found.retain(|_, count| *count > 0);
+    Ok(found)
+}
+
+/// Returns the messages in a broker's timer wheel, and those on their way into it (5.5.0 `prepareRuntimeInfo`).
+pub fn timers(runtime: &RuntimeInfo) -> u64 {
+    let count = |key: &str| runtime.raw.get(key).and_then(|count| count.parse::<u64>().ok()).unwrap_or_default();
+    count("timerCongestNum").saturating_add(count("timerOffsetBehind"))
+}
+
+/// Returns the messages of a queue behind an offset. A queue has no offset until its first message was handled.
+async fn left(broker: &Broker, topic: &str, queue: u32, offset: Option<i64>) -> Result<u64, RemotingError> {
+    let from = match offset {
+        Some(offset) => offset,
+        None => broker.min_offset(topic, queue).await?.max(0),
+    };
+    Ok(u64::try_from(broker.max_offset(topic, queue).await?.saturating_sub(from)).unwrap_or_default())
+}
