@@ -173,6 +173,15 @@ pub fn more() -> Vec<Suite<Lab>> {
             ],
         },
         Suite {
+            name: "no-way-back",
+            lab: || Lab::new(40, "4.9.4", "2m-2s-sync", 2, bad_change::IN_TURN).with_secret(),
+            claims: claims![Lab:
+                claims::one_file_brings_up_two_namesrvs_and_four_brokers_in_sync,
+                upgrades::a_store_with_timer_messages_does_not_go_back_to_4_x,
+                claims::ending_the_agents_leaves_no_jvm_and_no_abort_file,
+            ],
+        },
+        Suite {
             name: "growth",
             lab: || Lab::new(29, "5.5.0", "2m-2s-sync", 2, SMALL_FILES).with_secret(),
             claims: claims![Lab:

@@ -9,6 +9,7 @@ use std::{fs, process::Command, thread};
 
 /// Each tested release and the one it is upgraded to.
 const STEPS: [(&str, &str); 2] = [("4.9.4", "5.5.1"), ("5.5.0", "5.5.1")];
+const UNREADABLE: &str = "waiting timer or POP messages, which RocketMQ 4.9.4 cannot read";
 
 pub fn what_is_to_know_before_another_release_is_said_on_the_way_there_and_back(lab: &mut Lab) {
     let old = lab.cluster_file().display().to_string();
@@ -102,7 +103,7 @@ pub fn a_release_that_does_not_run_brings_the_one_of_before_back(lab: &mut Lab) 
 pub fn a_release_that_one_group_has_tried_comes_to_all_and_stays(lab: &mut Lab) {
     let sender = Sender::start_with_defaults(lab, "Kept", "stays", 50);
     let source = zip("5.5.1").display().to_string();
-    let how = ["upgrade", "5.5.1", "--source", &source, "--canary", "broker-b", "--observe", "5s", "--yes"];
+    let how = ["upgrade", "5.5.1", "--source", &source, "--canary", "broker-b", "--observe", "60s", "--yes"];
     let run_by = |name: &str, version: &str| {
         let is_of = |host| lab.instance(host, name).is_ok_and(|it| it.version.as_deref() == Some(version));
         is_of("vm1") && is_of("vm2")
@@ -113,6 +114,8 @@ pub fn a_release_that_one_group_has_tried_comes_to_all_and_stays(lab: &mut Lab) 
         until(LONG, "one group runs the new release, and the other the old one", || {
             run_by("broker-b", "V5_5_1") && run_by("broker-a", "V5_5_0")
         });
+        // A person ends the first trial early. The second one ends by itself.
+        assert!(agents[1].run(&["upgrade", "--commit"]).status.success());
         upgrade.join().unwrap()
     });
     let said = String::from_utf8_lossy(&output.stdout);
@@ -122,4 +125,37 @@ pub fn a_release_that_one_group_has_tried_comes_to_all_and_stays(lab: &mut Lab) 
     assert!(!file.contains("[[group]]"), "{file}");
     lab.until_ready();
     lab.receive_all("Kept", "Stays", &sender.stop_all_acknowledged());
+}
+
+/// The command, a trial that ends and a person all want 4.9.4 back, which would never deliver the timer messages.
+pub fn a_store_with_timer_messages_does_not_go_back_to_4_x(lab: &mut Lab) {
+    lab.create_topic("Timed");
+    let (agent, source) = (&lab.agents[0], zip("5.5.1").display().to_string());
+    let output = thread::scope(|scope| {
+        let upgrade = scope.spawn(|| agent.run(&["upgrade", "5.5.1", "--source", &source, "--yes"]));
+        until(LONG, "the upgrade begins", || lab.instance("vm2", "broker-b").is_ok_and(|it| it.restart_pending));
+        follow(lab, |_| {});
+        lab.warm_up("Timed");
+        lab.send_with("Timed", "timed", 8, "TIMER_DELAY_SEC=3600");
+        assert!(agent.run(&["stop", "broker-b", "--now"]).status.success());
+        upgrade.join().unwrap()
+    });
+    let said = String::from_utf8_lossy(&output.stderr);
+    assert!(!output.status.success() && said.contains(UNREADABLE), "{output:?}");
+    assert!(run(lab, "vm1", &["start", "broker-b"]).0);
+    lab.until_ready();
+    for back in [["rollback", "1", "--yes"], ["upgrade", "4.9.4", "--yes"]] {
+        let (ok, said) = run(lab, "vm1", &back);
+        assert!(!ok && said.contains(UNREADABLE), "{said}");
+    }
+    // While the roll-out is paused, the file can go back and forth without a restart.
+    let newer = lab.dir.join("newer.toml").display().to_string();
+    fs::copy(lab.agents[0].config.with_file_name("cluster.toml"), &newer).unwrap();
+    let trial = ["apply", &newer, "--confirm-within", "10s", "--yes", "-m", "again"];
+    for command in [&["pause", "-m", "look"][..], &["rollback", "1", "--yes", "--leave-unread"], &trial] {
+        let (ok, said) = run(lab, "vm1", command);
+        assert!(ok, "{said}");
+    }
+    until(LONG, "the trial ends, and the release stays", || run(lab, "vm1", &["history"]).1.contains("but it stays"));
+    assert_eq!(lab.report("vm1").unwrap().rocketmq.to_string(), "5.5.1");
 }

@@ -65,7 +65,7 @@ struct How {
     yes: bool,
     #[arg(long, help = help!("Wait until all instances run with the change", "等到所有实例都按新的变更运行"))]
     wait: bool,
-    #[arg(long, requires = "yes", help = help!("With --yes: continue even if a removed broker group has unread messages", "与 --yes 合用：即使去掉的组还有未读的消息也继续"))]
+    #[arg(long, requires = "yes", help = help!("With --yes: continue even if a removed broker group or an older release leaves messages unread", "与 --yes 合用：即使去掉的组或较旧的版本会留下未读的消息也继续"))]
     leave_unread: bool,
 }
 

@@ -259,7 +259,7 @@ impl Confirm {
     }
 }
 
-async fn decide(settings: Settings, decision: Decision, message: String) -> anyhow::Result<ExitCode> {
+pub(super) async fn decide(settings: Settings, decision: Decision, message: String) -> anyhow::Result<ExitCode> {
     let client = Client::new(settings.control_socket);
     match client.decide(&Decide { decision, author: author(), message }).await? {
         Applied::Committed { generation, .. } => {

@@ -5,7 +5,7 @@ use super::{exit_code, language::say, running};
 use crate::{
     config::{cluster::Cluster, settings::Settings},
     rocketmq::{
-        acl, backlog,
+        acl, backlog, downgrade,
         remoting::{Broker, NameServer},
     },
 };
@@ -56,7 +56,7 @@ impl Unread {
     }
 }
 
-/// What is unread on the groups that leave the cluster file.
+/// What is unread on the groups that leave the cluster file, and what an older release would not read.
 #[derive(Default)]
 pub(super) struct Leaving {
     /// One line for each group that has unread messages.
@@ -68,7 +68,7 @@ pub(super) struct Leaving {
 pub(super) async fn of_leaving(held: &Document, next: &Cluster) -> Leaving {
     let groups = |placement: &Placement| placement.brokers.iter().map(|it| it.group.clone()).collect::<BTreeSet<_>>();
     let gone: Vec<BrokerName> = groups(held.placement()).difference(&groups(&next.placement)).cloned().collect();
-    let mut leaving = Leaving::default();
+    let mut leaving = Leaving { unread: downgrade::obstacles(held, &next.topology).await, unknown: Vec::new() };
     let Ok(before) = held.topology() else { return leaving };
     for group in gone {
         match unread_on(&group, &before, held.placement()).await {

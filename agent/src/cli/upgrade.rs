@@ -1,12 +1,13 @@
 //! `upgrade`: brings another release of RocketMQ to all hosts, one instance after the other. The release is on trial
 //! until all instances have been ready for a while. If one does not start, or if the command is interrupted, the
-//! previous release comes back.
+//! previous release comes back, unless it cannot read what the new one has stored.
 
 use super::{
     apply::{author, send, unwrapped},
     changes, exit_code,
     language::{complain, safe, say},
     membership::Committed,
+    orders,
     progress::{RollOut, instances},
     question::asked,
     status,
@@ -14,6 +15,7 @@ use super::{
 use crate::{
     config::settings::Settings,
     control::{Applied, Apply, Client, Decide, Decision, Held},
+    rocketmq::downgrade,
     sync::{Voters, proposal},
 };
 use anyhow::{Context, bail};
@@ -26,6 +28,7 @@ use rocketmq_agent_domain::{
     language::Text,
     plan::finding::INSTALL_FAILED,
     rollout,
+    topology::Topology,
     vocabulary::{BrokerName, Span, Version},
 };
 use std::{
@@ -46,8 +49,10 @@ const BLIP: Duration = Duration::from_secs(60);
 
 #[derive(Debug, clap::Args)]
 pub(super) struct Upgrade {
-    #[arg(help = help!("The new release, such as 5.5.1", "新版本，例如 5.5.1"))]
-    version: Version,
+    #[arg(required_unless_present = "commit", help = help!("The new release, such as 5.5.1", "新版本，例如 5.5.1"))]
+    version: Option<Version>,
+    #[arg(long, conflicts_with_all = ["version", "source", "sha512", "canary", "observe", "dry_run"], help = help!("Keep the release that is on trial, without observing it any longer", "保留正在试用的版本，不再继续观察"))]
+    commit: bool,
     #[arg(long, help = help!("Its archive, folder or URL [default: rocketmq.source with the new number]", "它的归档、目录或网址 [默认：rocketmq.source 换上新的版本号]"))]
     source: Option<String>,
     #[arg(long, help = help!("The SHA-512 of the archive", "归档的 SHA-512"))]
@@ -73,30 +78,21 @@ struct UnderWay {
     message: String,
     /// As brokers report it: `V5_5_1`.
     version: String,
+    /// The cluster file that is on trial.
+    tried: String,
 }
 
 impl Upgrade {
     pub(super) async fn run(self, settings: Settings) -> anyhow::Result<ExitCode> {
-        let Committed { client, agent, held: before, silent, .. } = Committed::read(&settings).await?;
-        if let Some(silent) = silent.first() {
-            bail!(text!("nothing was changed: {silent} does not answer", "没有做任何更改：{silent} 没有回答"));
-        }
-        let report = status::of_agent(agent).await?;
-        if report.verdict != Verdict::Ok || instances(&report).any(|(_, it)| it.restart_pending) {
-            bail!(text!(
-                "nothing was changed: the cluster is not healthy, or a restart is pending: see `rocketmq-agent status`",
-                "什么也没有改变：集群不正常，或有实例等待重启：见 `rocketmq-agent status`"
-            ));
-        }
-        let release = NamedRelease { version: self.version, source: self.source, sha512: self.sha512 };
+        let Some(version) = self.version else {
+            return orders::decide(settings, Decision::Confirm, self.message.unwrap_or_else(|| "confirmed".to_owned()))
+                .await;
+        };
+        let Committed { client, agent, held: before, .. } = healthy(&settings).await?;
+        let release = NamedRelease { version, source: self.source, sha512: self.sha512 };
         let text = with_release(before.document().text(), &release)?;
         let next = proposal::cluster(&before, Path::new("cluster.toml"), text.clone()).map_err(unwrapped)?;
-        if next.topology.restart != Restart::Auto {
-            bail!(text!(
-                "nothing was changed: rollout.restart is \"manual\". Apply the file with the new release, and restart each instance",
-                "没有做任何更改：rollout.restart 是 \"manual\"。请应用写有新版本的文件，并重启每个实例"
-            ));
-        }
+        can_roll_out(&before, &next.topology).await?;
         let canary = match &self.canary {
             Some(group) => Some((group, of_group(&before, group, &release)?)),
             None => None,
@@ -129,9 +125,9 @@ impl Upgrade {
             complain(text!("nothing was changed", "什么也没有改变"));
             return Ok(exit_code::code(exit_code::FAILED));
         }
-        let version = format!("V{}", self.version.to_string().replace('.', "_"));
-        let message = self.message.unwrap_or_else(|| format!("RocketMQ {}", self.version));
-        let upgrade = UnderWay { client, agent, before, message, version };
+        let message = self.message.unwrap_or_else(|| format!("RocketMQ {version}"));
+        let version = format!("V{}", version.to_string().replace('.', "_"));
+        let mut upgrade = UnderWay { client, agent, before, message, version, tried: String::new() };
         if let Some((group, (text, _))) = canary
             && let Some(why) = upgrade.tried(text, Some(group), within, observed).await?
         {
@@ -141,6 +137,35 @@ impl Upgrade {
             None => Ok(exit_code::code(exit_code::OK)),
             Some(why) => upgrade.go_back(&why).await,
         }
+    }
+}
+
+/// Returns the cluster, if all its instances are ready and none waits for a restart.
+async fn healthy(settings: &Settings) -> anyhow::Result<Committed> {
+    let cluster = Committed::read(settings).await?;
+    if let Some(silent) = cluster.silent.first() {
+        bail!(text!("nothing was changed: {silent} does not answer", "没有做任何更改：{silent} 没有回答"));
+    }
+    let report = status::of_agent(cluster.agent).await?;
+    if report.verdict != Verdict::Ok || instances(&report).any(|(_, it)| it.restart_pending) {
+        bail!(text!(
+            "nothing was changed: the cluster is not healthy, or a restart is pending: see `rocketmq-agent status`",
+            "什么也没有改变：集群不正常，或有实例等待重启：见 `rocketmq-agent status`"
+        ));
+    }
+    Ok(cluster)
+}
+
+async fn can_roll_out(before: &Held, next: &Topology) -> anyhow::Result<()> {
+    if next.restart != Restart::Auto {
+        bail!(text!(
+            "nothing was changed: rollout.restart is \"manual\". Apply the file with the new release, and restart each instance",
+            "没有做任何更改：rollout.restart 是 \"manual\"。请应用写有新版本的文件，并重启每个实例"
+        ));
+    }
+    match downgrade::obstacles(before.document(), next).await.first() {
+        Some(why) => bail!(text!("nothing was changed: {why}", "没有做任何更改：{why}")),
+        None => Ok(()),
     }
 }
 
@@ -172,12 +197,13 @@ impl UnderWay {
     /// Commits a file on trial, and keeps it if the brokers of the group, or all of them, run well with the release.
     /// Otherwise returns why they do not.
     async fn tried(
-        &self,
+        &mut self,
         text: String,
         group: Option<&BrokerName>,
         within: Duration,
         observed: Duration,
     ) -> anyhow::Result<Option<Text>> {
+        self.tried.clone_from(&text);
         self.commit(text, self.held().await?, Some(within)).await?;
         let failed = self.watch(group, observed).await?;
         if failed.is_none() {
@@ -224,7 +250,7 @@ impl UnderWay {
                     ))?;
                     well_since = Some(Instant::now());
                 }
-                (true, Some(since)) if since.elapsed() >= observed => return Ok(None),
+                (true, Some(since)) if since.elapsed() >= observed || !self.is_on_trial().await? => return Ok(None),
                 (true, _) => ill_since = None,
                 (false, Some(_)) => {
                     if ill_since.get_or_insert_with(Instant::now).elapsed() > BLIP {
@@ -241,16 +267,40 @@ impl UnderWay {
         }
     }
 
-    async fn confirm(&self) -> anyhow::Result<()> {
-        let (author, message) = (author(), self.message.clone());
-        match self.client.decide(&Decide { decision: Decision::Confirm, author, message }).await? {
-            Applied::Committed { .. } => Ok(say(text!("the new release stays", "新版本保留"))?),
-            Applied::Refused { why } | Applied::Unknown { why } => bail!("{why}"),
+    /// Returns whether the release is still on trial, and false if somebody has confirmed it. Fails if somebody has
+    /// committed another file: this command must not undo that.
+    async fn is_on_trial(&self) -> anyhow::Result<bool> {
+        let held = self.held().await?;
+        if held.document().text() != self.tried {
+            bail!(text!(
+                "the cluster file was changed during the upgrade: `rocketmq-agent history` says by whom",
+                "集群文件在升级期间被更改了：`rocketmq-agent history` 显示是谁"
+            ));
         }
+        Ok(held.document().trial().is_some())
+    }
+
+    async fn confirm(&self) -> anyhow::Result<()> {
+        let confirm = Decide { decision: Decision::Confirm, author: author(), message: self.message.clone() };
+        if self.is_on_trial().await?
+            && let Applied::Refused { why } | Applied::Unknown { why } = self.client.decide(&confirm).await?
+        {
+            bail!("{why}");
+        }
+        Ok(say(text!("the new release stays", "新版本保留"))?)
     }
 
     async fn go_back(&self, why: &Text) -> anyhow::Result<ExitCode> {
         complain(why);
+        let obstacles = match self.before.document().topology() {
+            Ok(before) => downgrade::obstacles(self.held().await?.document(), &before).await,
+            Err(_) => Vec::new(),
+        };
+        if !self.is_on_trial().await? || !obstacles.is_empty() {
+            obstacles.iter().for_each(complain);
+            self.confirm().await?;
+            return Ok(exit_code::code(exit_code::FAILED));
+        }
         self.commit(self.before.document().text().to_owned(), self.held().await?, None).await?;
         complain(text!("all hosts go back to the previous release", "恢复之前的版本"));
         Ok(exit_code::code(exit_code::FAILED))

@@ -1,10 +1,11 @@
 //! Reverts a change that nobody confirmed, by proposing the document before it again. Every config host does this by
 //! its own clock and from its own disk, so no particular host has to survive. The register makes one change of all
-//! proposals.
+//! proposals. A release stays if the one before cannot read what it has stored.
 
 use crate::{
     control::audit::{Audit, Line, Who},
     host::clock,
+    rocketmq::downgrade,
     sync::{Ended, Handle, proposal},
 };
 use rocketmq_agent_domain::register::{
@@ -55,13 +56,13 @@ fn rest(held: &Entry, handle: &Handle) -> Option<Duration> {
 
 async fn revert(handle: &Handle, held: &Entry, audit: &Audit) {
     let number = held.mark().generation;
-    let document = match document(handle, held) {
+    let (verb, document) = match document(handle, held).await {
         Ok(document) => document,
         Err(why) => return warn!("generation {number} was not confirmed, and cannot be taken back here: {why}"),
     };
     let who = Who::from_uid(rustix::process::geteuid().as_raw());
     let what = format!("generation {number}");
-    let line = Line::asked(who, "rocketmq-agent", "take back", what, "nobody confirmed it");
+    let line = Line::asked(who, "rocketmq-agent", verb, what, "nobody confirmed it");
     match handle.propose(document.clone()).await {
         Ended::Decided(ChangeOutcome::Committed { .. }) => {
             let outcome = text!("committed as generation {}", "已提交为第 {} 代", document.generation());
@@ -72,7 +73,8 @@ async fn revert(handle: &Handle, held: &Entry, audit: &Audit) {
     }
 }
 
-fn document(handle: &Handle, held: &Entry) -> Result<Document, String> {
+/// Returns the document that ends a trial, with the verb for the audit log.
+async fn document(handle: &Handle, held: &Entry) -> Result<(&'static str, Document), String> {
     let words = |error: anyhow::Error| format!("{error:#}");
     let trial = held.document().trial().ok_or("it holds")?;
     let history = handle.history().map_err(|error| words(error.into()))?;
@@ -84,5 +86,13 @@ fn document(handle: &Handle, held: &Entry) -> Result<Document, String> {
         time: clock::now(),
         message: format!("nobody confirmed generation {}", held.mark().generation),
     };
-    proposal::reverting(held, before, change).map_err(|error| words(error.into()))
+    if let Ok(topology) = before.topology()
+        && let Some(why) = downgrade::obstacles(held.document(), &topology).await.first()
+    {
+        let message = format!("{}, but it stays: {why}", change.message);
+        warn!("{message}");
+        let kept = proposal::confirming(held, Change { message, ..change });
+        return Ok(("confirm", kept.map_err(|error| words(error.into()))?));
+    }
+    Ok(("take back", proposal::reverting(held, before, change).map_err(|error| words(error.into()))?))
 }

@@ -3,6 +3,7 @@
 pub mod acl;
 pub mod backlog;
 pub mod distribution;
+pub mod downgrade;
 pub mod grpc;
 pub mod masters;
 pub mod remoting;
