@@ -33,6 +33,7 @@ mod rollout;
 mod several_slaves;
 mod starts;
 mod stories;
+mod timers;
 mod tls;
 mod topics;
 mod traps;

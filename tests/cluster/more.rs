@@ -239,6 +239,15 @@ pub fn more() -> Vec<Suite<Lab>> {
             ],
         },
         Suite {
+            name: "timers",
+            lab: timers::lab,
+            claims: claims![Lab:
+                claims::it_starts_and_registers,
+                timers::a_timer_without_memory_is_reported_and_runs_with_the_default,
+                claims::ending_the_agents_leaves_no_jvm_and_no_abort_file,
+            ],
+        },
+        Suite {
             name: "rocksdb",
             lab: || Lab::new(31, "5.5.0", "single", 1, topics::ROCKSDB),
             claims: claims![Lab:

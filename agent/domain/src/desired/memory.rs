@@ -188,6 +188,19 @@ pub fn share(memory: Size, jvms: &[(Role, JvmSettings)], pops: bool) -> Result<V
     Ok(shares)
 }
 
+/// The timer wheel takes 37 MiB. Each thread that stores a message keeps 4 MiB: 18 for delay levels, 8 for timers, and 16 or
+/// more for sends and transactions (5.5.0 `MessageExtEncoder`). A timer thread that gets none delivers nothing, silently.
+const FOR_THREADS: Size = Size::mib(256);
+
+/// Returns a share with enough direct memory for all threads of a small broker. It is only a limit, which few brokers reach.
+/// It counts neither in the host's sum nor in the fingerprint, so that a new agent refuses no host and restarts no broker.
+pub(super) fn with_room_for_threads(share: Share, role: Role, settings: &JvmSettings) -> Share {
+    match role.is_broker() && settings.direct_memory.is_none() {
+        true => Share { direct: share.direct.max(FOR_THREADS.plus(pool(role, settings))), ..share },
+        false => share,
+    }
+}
+
 fn half(size: Size) -> Size {
     Size(size.0 / 2)
 }

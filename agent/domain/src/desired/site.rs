@@ -8,7 +8,7 @@ use super::{
     java_options,
     launch::{Launch, Registered, Service, StoreFormat, StoreIdentity, port_inside},
     logback,
-    memory::Share,
+    memory::{Share, with_room_for_threads},
     rendered::{Directory, Owner, RenderedFile},
     seats::Part,
 };
@@ -87,6 +87,7 @@ impl<'t> Site<'t> {
         let fingerprint = fingerprint(&self.facts.java.program, &arguments, texts.chain(variables));
         // Added after the fingerprint, because a broker reloads this file when it changes.
         files.extend(part.broker.as_ref().and_then(|broker| self.plain_acl(&folders, broker)));
+        let arguments = self.arguments(&part, &folders, with_room_for_threads(share, part.role, settings), settings);
         let mut launch = self.launch(&part, &folders, arguments, fingerprint);
         launch.environment.extend(settings.environment.clone());
         launch.limits = settings.limits;
@@ -233,4 +234,30 @@ fn fingerprint(program: &Path, arguments: &[String], texts: impl Iterator<Item =
         digest.update(part.as_bytes());
     }
     hex(&digest.finalize()[..8])
+}
+
+#[cfg(test)]
+#[allow(clippy::unwrap_used)]
+mod tests {
+    use crate::{
+        desired::{HostFacts, Java, desired},
+        placement::place,
+        topology::read,
+        vocabulary::Size,
+    };
+
+    #[test]
+    fn a_small_broker_gets_more_direct_memory_at_its_next_start_and_no_restart() {
+        let [computed, before] = ["", "direct_memory = \"128M\"\n"].map(|direct| {
+            let cluster = "[cluster]\nmode = \"single\"\n[rocketmq]\nversion = \"5.5.0\"\n[broker]\nheap = \"256M\"\n";
+            let topology =
+                read(&format!("{cluster}{direct}[[host]]\nname = \"vm1\"\naddress = \"10.0.0.1\"\n")).unwrap();
+            let facts = HostFacts { memory: Size::mib(1024), java: Java { program: "/j".into(), release: 17 } };
+            let host = desired(&topology, &place(&topology, None).unwrap(), &"vm1".parse().unwrap(), &facts);
+            host.unwrap().instances.pop().unwrap().launch
+        });
+        assert!(computed.arguments.contains(&"-XX:MaxDirectMemorySize=256m".to_owned()));
+        assert!(before.arguments.contains(&"-XX:MaxDirectMemorySize=128m".to_owned()));
+        assert_eq!(computed.fingerprint, before.fingerprint);
+    }
 }

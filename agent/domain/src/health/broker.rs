@@ -59,6 +59,9 @@ pub(super) fn judge_broker(
         registration::judge_registration(expected, facts, findings);
     }
     judge_config(expected, facts, report, findings);
+    if report.role == Role::Master {
+        pressure::judge_timer(runtime, findings);
+    }
     let is_told = report.role != Role::Slave || runtime.gap.is_some();
     if is_told && facts.config.known().is_some_and(send_fence::says_so) {
         findings.reasons.push(match runtime.gap {

@@ -148,6 +148,8 @@ pub struct Runtime {
     pub send_wait: Option<Duration>,
     /// How long the oldest queued pull has waited for a thread.
     pub pull_wait: Option<Duration>,
+    /// How far the delivery of timer messages is behind the clock (5.x).
+    pub timer_behind: Option<Duration>,
     /// Figures for metrics: metric name of rocketmq-exporter → value.
     pub figures: BTreeMap<String, f64>,
 }

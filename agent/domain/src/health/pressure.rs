@@ -11,6 +11,18 @@ const PULL_WAIT: Duration = Duration::from_secs(5);
 /// A broker refuses all sends while storing one message takes this long (osPageCacheBusyTimeOutMills).
 const STORE: Duration = Duration::from_secs(1);
 
+/// Timer messages are normally less than a second late.
+const TIMER: Duration = Duration::from_secs(60);
+
+/// Warns of a master whose timer stands still. RocketMQ logs the cause at level INFO only (5.5.0 `TimerMessageStore`).
+pub(super) fn judge_timer(runtime: &Runtime, findings: &mut Findings) {
+    if let Some(behind) = runtime.timer_behind.filter(|behind| *behind >= TIMER) {
+        findings
+            .warnings
+            .push(finding::TIMER_BEHIND.with(&[("seconds", &behind.as_secs()), ("limit", &TIMER.as_secs())]));
+    }
+}
+
 pub(super) fn judge_pressure(runtime: &Runtime, findings: &mut Findings) {
     if let Some(lock) = runtime.page_cache_lock.filter(|lock| *lock >= STORE) {
         let (ms, limit) = (lock.as_millis(), STORE.as_millis());

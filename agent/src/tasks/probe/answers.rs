@@ -40,6 +40,7 @@ pub(super) fn own(answer: Result<RuntimeInfo, RemotingError>) -> (Fact<Runtime>,
         page_cache_lock: time(info.page_cache_lock_ms),
         send_wait: time(info.send_pool.head_wait_ms),
         pull_wait: time(info.pull_pool.head_wait_ms),
+        timer_behind: info.raw.get("timerReadBehind").and_then(|seconds| seconds.parse().ok()).map(Duration::from_secs),
         earliest_message: unsigned(info.earliest_message_timestamp_ms).map(Timestamp),
         figures: figures::read(&info.raw),
     });

@@ -220,6 +220,10 @@ meanings! {
         "The controllers did not say which members of the group are in sync." => "无法向 controller 询问组里谁是同步的。",
         "It is unknown which members could be elected." => "不知道谁可以当选。",
         "Check the controllers: `rocketmq-agent status`." => "查看 controller：`rocketmq-agent status`。";
+    "timer-behind":
+        "The master delivers timer messages more than a minute late, or not at all." => "主节点投递定时消息晚了一分钟以上，或者完全不投递。",
+        "The messages are stored, but consumers do not get them. Retries of POP consumers wait too." => "消息已经存储，但消费者收不到。POP 消费者的重试也在等待。",
+        "Look for OutOfMemoryError in its store.log, and raise direct_memory if it is there. After a long stop, wait until the master has caught up." => "在它的 store.log 中查找 OutOfMemoryError，如果有就增大 direct_memory。长时间停止之后，请等主节点赶上。";
     "too-few-in-sync":
         "Fewer members are in sync than the group needs to accept a message." => "拥有全部消息的成员少于接收一条消息所需的数目。",
         "Sends fail." => "发送失败。",

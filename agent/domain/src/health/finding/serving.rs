@@ -191,6 +191,11 @@ findings! {
         "free space on it, or lower fileReservedTime so that messages expire sooner"
         => "它的磁盘已用 {percent} %，每小时增加 {speed} %：大约‹ {minutes} 分钟›‹ {hours} 小时›后到 90 %",
         "在磁盘上腾出空间，或减小 fileReservedTime，让消息更早过期";
+    TIMER_BEHIND: "timer-behind",
+        "it delivers timer messages {seconds} s late (limit: {limit} s)",
+        "look for OutOfMemoryError in its store.log; if it is there, raise direct_memory in cluster.toml"
+        => "它投递定时消息晚了 {seconds} 秒（限值：{limit} 秒）",
+        "在它的 store.log 中查找 OutOfMemoryError；如果有，请在 cluster.toml 中增大 direct_memory";
     PAGE_CACHE_BUSY: "page-cache-busy",
         "it has been storing one message for {ms} ms; from {limit} ms on it refuses sends (PCBUSY)",
         "check the disk (iostat -x), swap, and what else writes to the disk"
