@@ -111,7 +111,7 @@ pub fn smoke_sends_through_every_master(lab: &mut Lab) {
 
 pub fn a_drill_kills_a_master_and_finds_every_message_again(lab: &mut Lab) {
     let before = lab.pid("vm1", "broker-a");
-    let drill = lab.agents[0].run(&["drill", "--messages", "600", "--yes"]);
+    let drill = lab.agents[0].run(&["drill", "--kill", "broker", "--messages", "600", "--yes"]);
     let said = String::from_utf8_lossy(&drill.stdout).into_owned();
     assert!(drill.status.success() && said.contains("no acknowledged message is lost"), "{drill:?}");
     assert_ne!(lab.pid("vm1", "broker-a"), before);

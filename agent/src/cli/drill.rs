@@ -20,7 +20,7 @@ const BETWEEN_SENDS: Duration = Duration::from_millis(10);
 
 #[derive(Debug, clap::Args)]
 pub(super) struct Drill {
-    #[arg(long, value_name = "INSTANCE|host|agent", help = help!("The instance of this host to kill, such as broker-a; or all of them, which then stay down for a third of the messages; or the agent [default: a master]", "要结束的这台主机的实例，例如 broker-a；或 host：全部实例，并在三分之一的消息期间保持停止；或 agent [默认：一个主节点]"))]
+    #[arg(long, value_name = "INSTANCE|host|agent", help = help!("The instance of this host to kill, such as broker-a; or all of them, which then stay down for a third of the messages; or the agent [default: broker, which is a master]", "要结束的这台主机的实例，例如 broker-a；或 host：全部实例，并在三分之一的消息期间保持停止；或 agent [默认：broker，即一个主节点]"))]
     kill: Option<InstanceName>,
     #[arg(long, short = 'n', default_value_t = 1000, help = help!("The number of messages to send", "发送多少条消息"))]
     messages: u32,

@@ -47,7 +47,7 @@ pub(super) struct Victims {
 }
 
 impl Victims {
-    /// Finds them, if the cluster can bear it. `wanted` is an instance, `host` or `agent`; by default a master.
+    /// Finds them, if the cluster can bear it. `wanted` is an instance, `host` or `agent`; `broker` or nothing means a master.
     pub async fn find(wanted: Option<&InstanceName>, agent: SocketAddr, socket: PathBuf) -> anyhow::Result<Self> {
         let report = status::of_agent(agent).await?;
         if report.verdict != Verdict::Ok {
@@ -58,6 +58,7 @@ impl Victims {
         }
         let own = report.hosts.into_iter().find(|view| view.host == report.seen_from).and_then(|view| view.report);
         let all = own.map(|report| report.instances).unwrap_or_default();
+        let wanted = wanted.filter(|name| name.as_str() != "broker" || all.iter().any(|it| it.instance == **name));
         let found = all.iter().find(|it| wanted.map_or(it.role == Role::Master, |name| it.instance == *name));
         let kind = match (found, wanted.map(InstanceName::as_str)) {
             (Some(_), _) => Kind::Instance,
