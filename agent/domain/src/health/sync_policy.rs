@@ -74,7 +74,10 @@ pub fn may_be_cut_off(
 pub fn slave_of(facts: &BrokerFacts, pair: &PairFacts, instance: &InstanceName, host: Option<&HostReport>) -> Slave {
     let Fact::Known(runtime) = &facts.runtime else { return Slave::Unknown };
     match (&pair.ha_connection, &pair.partner) {
-        (Fact::Known(HaConnection::Standing), Fact::Known(partner)) if is_registered(facts) => {
+        // A slave whose next message has expired never catches up, however small its lag is.
+        (Fact::Known(HaConnection::Standing), Fact::Known(partner))
+            if is_registered(facts) && runtime.min_offset.is_none_or(|start| start <= partner.max_offset) =>
+        {
             Slave::Replicates(Lag::between(runtime.max_offset, partner.max_offset))
         }
         (Fact::Known(HaConnection::Missing), partner) => {

@@ -138,6 +138,16 @@ fn a_slave_that_answers_and_has_no_connection_comes_back() {
 }
 
 #[test]
+fn a_slave_whose_next_message_has_expired_does_not_replicate() {
+    let ends_at = |max_offset| {
+        let there = Fact::Known(PartnerFacts { min_offset: Some(0), max_offset });
+        let runtime = Fact::Known(Runtime { min_offset: Some(900), max_offset: 1000, ..Runtime::default() });
+        slave(&BrokerFacts { runtime, ..facts(Fact::Known(HaConnection::Standing), there) }, None)
+    };
+    assert_eq!([899, 900].map(ends_at), [Unknown, Replicates(Lag(100))]);
+}
+
+#[test]
 fn one_that_no_name_server_knows_does_not_replicate() {
     let there = Fact::Known(PartnerFacts { min_offset: Some(0), max_offset: 900 });
     let mut facts = facts(Fact::Known(HaConnection::Standing), there);
