@@ -174,6 +174,7 @@ pub fn a_lost_partner_ends_a_drain_and_a_restarted_agent_resumes_it(lab: &mut La
     let (a, b) = (lab.broker("vm1", "broker-a"), lab.broker("vm2", "broker-b"));
     let masters = |lab: &Lab| [lab.pid("vm1", "broker-a"), lab.pid("vm2", "broker-b")];
     let before = masters(lab);
+    lab.create_topic("Late");
     with_file(lab, &in_turn(&text).replace("\"256M\"", "\"272M\""));
     let restart_agent = |lab: &mut Lab, host: &str| {
         let agent = lab.agent(host);
@@ -188,7 +189,7 @@ pub fn a_lost_partner_ends_a_drain_and_a_restarted_agent_resumes_it(lab: &mut La
     let drains = |lab: &Lab, host: &str, name: &str, broker: &Broker| {
         until(ROLL_OUT, "it drains", || {
             // Without a client that ignores the routes, the master's own drain would end at once.
-            let _ = lab.wait(broker.send(OutgoingMessage::new(name, 0, "late")));
+            let _ = lab.wait(broker.send(OutgoingMessage::new("Late", 0, "late")));
             phase(lab, host, name, Verb::Renew) == Some(Phase::Draining)
         });
         until(LONG, "its permission is taken", || permission(lab, broker) == "4");

@@ -66,7 +66,7 @@ pub fn a_replaced_host_that_returns_starts_no_second_master(lab: &mut Lab) {
     for broker in BROKERS {
         poll(LONG, &format!("{broker} of vm2 is told that it has lost its place"), || {
             let said = old.journal(&format!("rocketmq-admission@{broker}"), 20);
-            if said.contains(&format!("vm1 serves {broker}")) { Ok(()) } else { Err(said) }
+            if said.contains(&format!("vm1 has taken over {broker}")) { Ok(()) } else { Err(said) }
         });
         assert_eq!(old.property(&format!("rocketmq-{broker}"), "MainPID"), "0", "{broker} runs on vm2");
     }
@@ -167,11 +167,13 @@ pub fn a_slave_that_was_away_for_too_long_copies_all_messages_anew_by_itself(lab
     sender.stop_with_retries();
     // Make the files look older than the retention time.
     let files = log.files();
-    for (_, file) in &files[..files.len() - 2] {
+    let (expired, kept) = files.split_at(files.len() - 3);
+    for (_, file) in expired {
         let old = SystemTime::now() - Duration::from_secs(30 * 24 * 3600);
         File::options().write(true).open(file).unwrap().set_modified(old).unwrap();
     }
-    until(LONG, "the master deletes them", || log.start().is_some_and(|start| start > end + (1 << 20)));
+    // It deletes ten files at a time. A slave that returns in between begins with a file that is about to go.
+    until(LONG, "the master deletes them", || log.start() == Some(kept[0].0));
 
     lab.vm(slave).boot();
     lab.until_reason(slave, group, "store-set-aside");
