@@ -44,6 +44,7 @@ pub fn no_message_is_hidden_when_a_lost_host_is_replaced(lab: &mut Lab) {
     lab.until_ready();
     lab.has_namesrv("vm3");
     assert_eq!(lab.master_of("broker-b"), "vm1");
+    assert!(!lab.vm("vm1").journal("rocketmq-agent", 200).contains("its disk is full"), "a promotion is no full disk");
     lab.receive_all("Kept", "AfterTheLoss", &acknowledged);
     for group in GROUPS {
         let [master, slave] = ["vm1", "vm3"].map(|host| Log::new(lab, host, group));

@@ -20,7 +20,11 @@ use rocketmq_agent_domain::{
     observed::Observed,
     vocabulary::{InstanceName, Role},
 };
+use std::time::Duration;
 use tracing::warn;
+
+/// The fence of a promotion stays until the next round of the probe. Meanwhile it does not mean that the disk is full.
+const LIFTED_WITHIN: Duration = Duration::from_secs(15);
 
 /// Adds to an instance's report what it waits for, on what grounds it was started, and how it differs from the other
 /// member.
@@ -41,7 +45,8 @@ pub(super) fn tell(
         }
         return;
     }
-    if let Some(until) = mark::settles_until(instance) {
+    let grace = if report.reasons.iter().any(|cause| SENDS_HELD.is(cause)) { LIFTED_WITHIN } else { Duration::ZERO };
+    if let Some(until) = mark::settles_at(instance).filter(|until| clock::now() < *until + grace) {
         report.reasons.retain(|cause| !SENDS_HELD.is(cause));
         report.reasons.push(PROMOTED.with(&[("time", &clock::in_words(until))]));
         if report.state == State::Ready {

@@ -112,11 +112,16 @@ pub fn timeline(launch: &Launch) -> Result<u64, StoreError> {
 /// Returns until when a promoted broker refuses messages. None if that time has passed, if it was never promoted, or if
 /// the cluster file sets the time.
 pub fn settles_until(instance: &Instance) -> Option<Timestamp> {
+    settles_at(instance).filter(|until| clock::now() < *until)
+}
+
+/// Returns the same time, also after it has passed.
+pub fn settles_at(instance: &Instance) -> Option<Timestamp> {
     let broker = instance.broker.as_ref().filter(|broker| broker.timeline.is_some())?;
     if broker.config.contains_key(send_fence::KEY.name()) {
         return None;
     }
-    Some(read(&instance.launch).ok()??.promoted_at? + SETTLES).filter(|until| clock::now() < *until)
+    Some(read(&instance.launch).ok()??.promoted_at? + SETTLES)
 }
 
 /// Returns the note of a store, or None if it has none.
