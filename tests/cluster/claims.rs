@@ -37,13 +37,13 @@ pub fn one_file_brings_up_two_namesrvs_and_four_brokers_in_sync(lab: &mut Lab) {
 
 /// Collects inode, modification time and length of every file that the agent renders. It skips files written by
 /// RocketMQ, their copies, which change with them, and what the agent notes of the present: that a slave is in sync, that
-/// a new master has its topics, that a new broker has its first log, events and curves.
+/// a new master has its topics, events and curves.
 fn rendered(folder: &Path, found: &mut BTreeMap<PathBuf, (u64, i64, u64)>) {
     for entry in fs::read_dir(folder).unwrap() {
         let path = entry.unwrap().path();
         let name = path.file_name().unwrap().to_string_lossy().into_owned();
         let written = ["store", "logs", "tmp", "lib", "config-copies", "master-tables"];
-        let noted = ["store-owner.json", "new-master", "admission", "events.log", "trends.json"];
+        let noted = ["store-owner.json", "new-master", "events.log", "trends.json"];
         if written.iter().chain(&noted).any(|changes| *changes == name) {
             continue;
         }
@@ -65,6 +65,12 @@ pub fn after_convergence_nothing_is_planned_and_nothing_is_written(lab: &mut Lab
         }
         found
     };
+    // A new slave makes its first log at its master's first heartbeat, which may come after both are ready.
+    for permit in ["vm1/state/admission/broker-b.permit", "vm2/state/admission/broker-a.permit"] {
+        until(LONG, "the slave's permit names its log", || {
+            fs::read_to_string(lab.dir.join(permit)).is_ok_and(|text| text.contains("/commitlog"))
+        });
+    }
     let before = all(lab);
     assert!(before.keys().any(|path| path.ends_with("broker-a/conf/broker.conf")), "{before:?}");
     for agent in &lab.agents {
