@@ -3,6 +3,7 @@
 
 use crate::{
     bench::{INSTANCES, everywhere, median, number, row, write_by_hand},
+    commit_logs::GROUPS,
     lab::Lab,
     one_file::{FILE, apply_with, share_a_secret},
     real::{LONG, Sender, until},
@@ -15,7 +16,6 @@ use std::{
 };
 
 const TIMEOUT: Duration = Duration::from_secs(1);
-const GROUPS: [&str; 2] = ["broker-a", "broker-b"];
 /// What is measured, and the target for its ratio.
 const MEASURED: [(&str, &str); 4] =
     [("start", "<= 0.8"), ("four open ports", ""), ("killed master", "<= 0.8"), ("killed slave", "<= 0.8")];

@@ -66,13 +66,11 @@ pub(super) struct Leaving {
 }
 
 pub(super) async fn of_leaving(held: &Document, next: &Cluster) -> Leaving {
-    let groups = |placement: &Placement| placement.brokers.iter().map(|it| it.group.clone()).collect::<BTreeSet<_>>();
-    let gone: Vec<BrokerName> = groups(held.placement()).difference(&groups(&next.placement)).cloned().collect();
     let mut leaving = Leaving { unread: downgrade::obstacles(held, &next.topology).await, unknown: Vec::new() };
     let Ok(before) = held.topology() else { return leaving };
-    for group in gone {
-        match unread_on(&group, &before, held.placement()).await {
-            Ok(found) => leaving.unread.extend(in_words(&group, &found)),
+    for group in held.placement().group_names().difference(&next.placement.group_names()) {
+        match unread_on(group, &before, held.placement()).await {
+            Ok(found) => leaving.unread.extend(in_words(group, &found)),
             Err(error) => leaving.unknown.push(text!(
                 "cannot count the unread messages of {group}: {error:#}",
                 "无法知道 {group} 是否都已被读取：{error:#}"

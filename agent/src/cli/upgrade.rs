@@ -143,9 +143,7 @@ impl Upgrade {
 /// Returns the cluster, if all its instances are ready and none waits for a restart.
 async fn healthy(settings: &Settings) -> anyhow::Result<Committed> {
     let cluster = Committed::read(settings).await?;
-    if let Some(silent) = cluster.silent.first() {
-        bail!(text!("nothing was changed: {silent} does not answer", "没有做任何更改：{silent} 没有回答"));
-    }
+    cluster.all_answer()?;
     let report = status::of_agent(cluster.agent).await?;
     if report.verdict != Verdict::Ok || instances(&report).any(|(_, it)| it.restart_pending) {
         bail!(text!(

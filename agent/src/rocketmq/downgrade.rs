@@ -10,7 +10,7 @@ use rocketmq_agent_domain::{
     topology::Topology,
     vocabulary::{BrokerName, Line, chain},
 };
-use std::{collections::BTreeSet, net::SocketAddr, time::Duration};
+use std::{net::SocketAddr, time::Duration};
 
 const TIMEOUT: Duration = Duration::from_secs(5);
 /// Messages of a longer topic have a format at which 4.x cuts the commit log off (`MessageVersion`, 5.1.0-5.5.0).
@@ -20,7 +20,7 @@ const LONGEST_TOPIC: usize = 127;
 /// not answer at all counts too.
 pub async fn obstacles(held: &Document, next: &Topology) -> Vec<Text> {
     let Ok(now) = held.topology() else { return Vec::new() };
-    let groups: BTreeSet<&BrokerName> = held.placement().brokers.iter().map(|seat| &seat.group).collect();
+    let groups = held.placement().group_names();
     let mut lines = Vec::new();
     for group in groups.into_iter().filter(|group| now.version_of(group).is_5() && !next.version_of(group).is_5()) {
         let version = next.version_of(group);

@@ -3,6 +3,7 @@
 
 use super::{MASTER_ID, Placement};
 use crate::vocabulary::BrokerName;
+use std::collections::BTreeSet;
 
 /// Why a group cannot leave, or cannot stay.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
@@ -54,11 +55,14 @@ impl Placement {
         Ok(next)
     }
 
+    /// Returns the names of the groups.
+    pub fn group_names(&self) -> BTreeSet<&BrokerName> {
+        self.brokers.iter().map(|seat| &seat.group).collect()
+    }
+
     /// Returns the number of groups.
     pub fn groups(&self) -> usize {
-        let mut names: Vec<_> = self.brokers.iter().map(|seat| &seat.group).collect();
-        names.dedup();
-        names.len()
+        self.group_names().len()
     }
 }
 

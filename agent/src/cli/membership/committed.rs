@@ -101,6 +101,14 @@ impl Committed {
         self.hosts.contains(host) && !self.silent.contains(host)
     }
 
+    /// Refuses a change while a host is silent.
+    pub fn all_answer(&self) -> anyhow::Result<()> {
+        if let Some(silent) = self.silent.first() {
+            bail!(text!("nothing was changed: {silent} does not answer", "没有做任何更改：{silent} 没有回答"));
+        }
+        Ok(())
+    }
+
     /// Returns for each of these groups the slave whose log reaches furthest. It has every message that any slave has. A
     /// store of an earlier timeline may be longer, but lacks what came after it. Groups of which no slave answers are left
     /// out.

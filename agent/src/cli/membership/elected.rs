@@ -13,7 +13,7 @@ use rocketmq_agent_domain::{
     topology::Mode,
     vocabulary::{BrokerName, HostName, Role},
 };
-use std::{collections::BTreeSet, process::ExitCode};
+use std::process::ExitCode;
 
 impl Committed {
     /// Returns the mode of the cluster.
@@ -102,9 +102,8 @@ impl Committed {
             ));
         }
         let report = status::of_agent(self.agent).await?;
-        let groups: BTreeSet<_> =
-            self.held.document().placement().brokers.iter().map(|seat| seat.group.clone()).collect();
-        Ok(groups.into_iter().filter_map(|group| running(&report, group)).collect())
+        let groups = self.held.document().placement().group_names();
+        Ok(groups.into_iter().filter_map(|group| running(&report, group.clone())).collect())
     }
 }
 

@@ -20,12 +20,12 @@ use rocketmq_agent_domain::{
     cluster_file::{choices::SyncPolicy, with_groups, with_host, with_topics_from, without_host},
     language::Text,
     operations::membership::{Operation, OperationError},
-    placement::{Placement, drained::Drained},
+    placement::drained::Drained,
     rollout::ROUTES_AGE,
     vocabulary::{BrokerName, HostName},
 };
 use std::{
-    collections::{BTreeMap, BTreeSet},
+    collections::BTreeMap,
     io::{self, Write},
     path::Path,
     process::ExitCode,
@@ -66,15 +66,14 @@ impl Committed {
 
     /// Commits a larger cluster, in which each new group knows where its topics come from.
     async fn grow(&mut self, mut text: String, new: NewGroups) -> anyhow::Result<Option<ExitCode>> {
-        let groups = |of: &Placement| of.brokers.iter().map(|seat| seat.group.clone()).collect::<BTreeSet<_>>();
-        let before = groups(self.held.document().placement());
+        let before = self.held.document().placement().group_names();
         let from: Vec<BrokerName> = match new.from {
             Some(group) if before.contains(&group) => vec![group],
             Some(group) => bail!(text!("there is no broker group {group}", "没有 broker 组 {group}")),
-            None => before.iter().cloned().collect(),
+            None => before.iter().copied().cloned().collect(),
         };
         let next = proposal::cluster(&self.held, Path::new("cluster.toml"), text.clone()).map_err(unwrapped)?;
-        for group in groups(&next.placement).difference(&before) {
+        for group in next.placement.group_names().difference(&before) {
             all_can_fence(&self.client.status().await?.hosts)?;
             text = with_topics_from(&text, group, &from).context(UNREADABLE)?;
             say(text!(

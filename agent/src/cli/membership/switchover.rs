@@ -27,9 +27,7 @@ impl Committed {
             say(text!("no host has more than its share of the masters", "没有主机的主节点多于它应有的份额"))?;
             return Ok(exit_code::code(exit_code::OK));
         }
-        if let Some(silent) = self.silent.first() {
-            bail!(text!("nothing was changed: {silent} does not answer", "没有做任何更改：{silent} 没有回答"));
-        }
+        self.all_answer()?;
         for (group, host) in &promoted {
             say(text!(
                 "{group}: {host} becomes its master, with all messages that it has",
