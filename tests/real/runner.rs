@@ -1,7 +1,7 @@
 //! Runs claims about real clusters in order. The standard test runner cannot do this: the claims share a cluster,
 //! because starting one is expensive.
 //!
-//! An argument selects a suite by its name, or the claims whose names contain it. The first and last claims of their
+//! An argument selects a suite by its name, or else the claims whose names contain it. The first and last claims of their
 //! suite run too, because they start and stop the cluster. An argument that selects nothing is an error. `--list`
 //! prints all claims. `--resume` skips suites that have passed completely on this commit. The results are in
 //! `target/claims`, as a table and as JUnit.
@@ -57,7 +57,11 @@ pub fn run<L: Cluster>(program: &str, suites: Vec<Suite<L>>) -> ExitCode {
         }
         return ExitCode::SUCCESS;
     }
-    let picks = |filter: &String, suite: &Suite<L>, claim: &str| claim.contains(filter) || suite.name == filter;
+    let names: Vec<&str> = suites.iter().map(|suite| suite.name).collect();
+    let picks = |filter: &String, suite: &Suite<L>, claim: &str| match names.contains(&filter.as_str()) {
+        true => suite.name == filter,
+        false => claim.contains(filter),
+    };
     let picks_any =
         |filter: &&String| suites.iter().any(|suite| suite.claims.iter().any(|(claim, _)| picks(filter, suite, claim)));
     if let Some(nothing) = filters.iter().find(|filter| !picks_any(filter)) {
