@@ -3,7 +3,7 @@
 use crate::{
     bring_up::{is_in_a_sandbox, until_active},
     lab::Lab,
-    real::{LONG, grpc_client, make_jar, sha256, until},
+    real::{LONG, NO_TIMERS, grpc_client, make_jar, sha256, until},
 };
 
 const FILE: &str = "etc/rocketmq-agent/cluster.toml";
@@ -17,7 +17,7 @@ pub fn a_proxy_and_an_exporter_that_are_added_run_beside_the_brokers(lab: &mut L
     vm.copy_in(&jar, "opt/exporter.jar");
     let exporter =
         format!("[exporter]\nhost = \"vm1\"\nsource = \"/opt/exporter.jar\"\nsha256 = \"{}\"\n", sha256(&jar));
-    vm.write(FILE, &format!("{exporter}[proxy]\nheap = \"192M\"\n{}", vm.read(FILE)));
+    vm.write(FILE, &format!("{exporter}[proxy]\nheap = \"192M\"\n{}", vm.read(FILE).replace(NO_TIMERS, "")));
     for unit in UNITS {
         until_active(vm, unit);
         assert_eq!(vm.property(unit, "User"), "rocketmq", "{unit}");

@@ -31,15 +31,16 @@ pub const DATA_KEY: &str = "[broker.config]\n";
 /// Without these keys a 5.5.0 broker uses a whole core for 10 s after its start (`TransactionMetricsFlushService`). It
 /// also visits all slots of its timer wheel each second, which takes half a core with [`SHORT_LIVED`].
 pub const IDLE: &str = "transactionMetricFlushInterval = 1000\ntimerWheelEnable = false\n";
-/// The line of [`IDLE`] that acting slaves do not allow.
+/// The line of [`IDLE`] that acting slaves and gRPC consumers do not allow.
 pub const NO_TIMERS: &str = "timerWheelEnable = false\n";
 
 /// Returns a cluster file whose brokers use as little CPU as their release allows.
 pub fn with_idle_brokers(text: &str, version: &str) -> String {
+    let idle = if text.contains("[proxy]") { IDLE.replace(NO_TIMERS, "") } else { IDLE.to_owned() };
     match text.contains(DATA_KEY) {
         _ if version != "5.5.0" => text.to_owned(),
-        true => text.replacen(DATA_KEY, &format!("{DATA_KEY}{IDLE}"), 1),
-        false => format!("{text}{DATA_KEY}{IDLE}"),
+        true => text.replacen(DATA_KEY, &format!("{DATA_KEY}{idle}"), 1),
+        false => format!("{text}{DATA_KEY}{idle}"),
     }
 }
 
