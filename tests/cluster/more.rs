@@ -60,6 +60,7 @@ pub fn more() -> Vec<Suite<Lab>> {
             lab: || Lab::new(9, "5.5.0", "multi-master", 2, proxies::PROXIES),
             claims: claims![Lab:
                 proxies::a_grpc_client_sends_through_one_proxy_and_receives_through_the_other,
+                proxies::nothing_stays_unread_after_a_grpc_consumer_has_acknowledged_all,
                 proxies::a_proxy_that_is_killed_comes_back_and_serves,
                 proxies::haproxy_routes_away_from_a_proxy_that_is_not_ready_and_back,
                 proxies::a_jar_with_another_checksum_is_never_run_and_the_right_one_is_kept_running,

@@ -1,7 +1,7 @@
 //! Tests proxies with real gRPC clients, and a program that is a single jar and not part of the release.
 
 use crate::{
-    lab::{LONG, Lab, kill_9, poll, signal},
+    lab::{LONG, Lab, kill_9, poll, signal, until},
     outside::Haproxy,
     real::{grpc_client, make_jar, sha256},
 };
@@ -41,6 +41,20 @@ pub fn a_grpc_client_sends_through_one_proxy_and_receives_through_the_other(lab:
     lab.create_topic("ByGrpc");
     send(&through(lab, "vm1"), "plain");
     receive(&through(lab, "vm2"), "plain");
+}
+
+/// gRPC consumers use POP. `group remove` waits for the same count.
+pub fn nothing_stays_unread_after_a_grpc_consumer_has_acknowledged_all(lab: &mut Lab) {
+    let unread = || lab.agents[0].run(&["unread", "broker-a", "broker-b"]);
+    assert_eq!(unread().status.code(), Some(3), "the brokers check each delivery when its invisible time ends");
+    until(LONG, "a broker has checked a delivery", || {
+        let offsets = lab.wait(lab.broker("vm1", "broker-a").consumer_offsets()).unwrap();
+        offsets.keys().any(|entry| entry.starts_with("rmq_sys_REVIVE_LOG_"))
+    });
+    poll(LONG, "nothing is unread", || match unread() {
+        output if output.status.success() => Ok(()),
+        output => Err(format!("{output:?}")),
+    });
 }
 
 fn until_replaced(lab: &Lab, name: &str, before: u32) {

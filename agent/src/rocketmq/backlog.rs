@@ -1,7 +1,7 @@
 //! Counts the messages that wait in RocketMQ's own topics. The broker or a consumer writes each of them again later, and no
 //! fence stops that.
 
-use super::remoting::{Broker, RemotingError, RequestCode, RuntimeInfo};
+use super::remoting::{Broker, RemotingError, RequestCode, RuntimeInfo, TOOLS_CONSUMER_GROUP};
 use std::collections::BTreeMap;
 
 /// The topic of delayed messages, with one queue per level (`ScheduleMessageService`, 4.5-5.5.0).
@@ -12,10 +12,12 @@ const TIMER: &str = "rmq_sys_wheel_timer";
 /// The topic of transactional messages, with one queue (`TransactionalMessageBridge`, 4.5-5.5.0).
 const HALF: &str = "RMQ_SYS_TRANS_HALF_TOPIC";
 const RETRY: &str = "%RETRY%";
+/// The start of the topic in which POP's checkpoints and acknowledgements arrive when they are due (`PopAckConstants`, 5.5.0).
+const REVIVE: &str = "rmq_sys_REVIVE_LOG_";
 
 /// Returns whether [`of`] counts a topic that also has consumer offsets.
 pub fn counts(topic: &str) -> bool {
-    topic == HALF || topic.starts_with(RETRY)
+    topic == HALF || topic.starts_with(RETRY) || topic.starts_with(REVIVE)
 }
 
 /// Returns the delayed, timer, POP, half and retry messages of a master, by topic. Topics without any are left out.
@@ -30,13 +32,16 @@ pub async fn of(broker: &Broker) -> Result<BTreeMap<String, u64>, RemotingError>
         *found.entry(DELAYED.to_owned()).or_default() += left(broker, DELAYED, level - 1, offset).await?;
     }
     let (offsets, topics) = (broker.consumer_offsets().await?, broker.topics().await?);
-    let retries = topics.iter().filter(|(topic, _)| topic.starts_with(RETRY));
-    for (topic, queues) in retries.map(|(topic, it)| (topic.as_str(), it.read_queue_nums)).chain([(HALF, 1)]) {
+    let listed = topics.iter().filter(|(topic, _)| counts(topic) && *topic != HALF);
+    for (topic, queues) in listed.map(|(topic, it)| (topic.as_str(), it.read_queue_nums)).chain([(HALF, 1)]) {
         let prefix = format!("{topic}@");
         let readers = offsets.range(prefix.clone()..).take_while(|(entry, _)| entry.starts_with(&prefix));
         for queue in 0..queues {
             let offset = readers.clone().filter_map(|(_, queues)| queues.get(&queue).copied()).min();
-            *found.entry(topic.to_owned()).or_default() += left(broker, topic, queue, offset).await?;
+            *found.entry(topic.to_owned()).or_default() += match topic.starts_with(REVIVE) {
+                true => unchecked(broker, topic, queue, offset).await?,
+                false => left(broker, topic, queue, offset).await?,
+            };
         }
     }
     found.retain(|_, count| *count > 0);
@@ -56,4 +61,19 @@ async fn left(broker: &Broker, topic: &str, queue: u32, offset: Option<i64>) -> 
         None => broker.min_offset(topic, queue).await?.max(0),
     };
     Ok(u64::try_from(broker.max_offset(topic, queue).await?.saturating_sub(from)).unwrap_or_default())
+}
+
+/// Returns the entries of a revive queue from its first open checkpoint on. The broker commits the offset of the last
+/// checkpoint that it has handled, and never passes the acknowledgements behind it (`PopReviveService`, 5.5.0).
+async fn unchecked(broker: &Broker, topic: &str, queue: u32, handled: Option<i64>) -> Result<u64, RemotingError> {
+    let (mut from, end) = (handled.map_or(0, |at| at.saturating_add(1)), broker.max_offset(topic, queue).await?);
+    while from < end {
+        let pulled = broker.pull(TOOLS_CONSUMER_GROUP, topic, queue, from, 32).await?;
+        let checkpoint = pulled.messages.iter().find(|it| it.properties.get("TAGS").is_some_and(|tag| tag == "ck"));
+        match checkpoint.map_or(pulled.next_offset, |it| it.queue_offset) {
+            next if next > from => from = next,
+            _ => break,
+        }
+    }
+    Ok(u64::try_from(end.saturating_sub(from)).unwrap_or_default())
 }
