@@ -5,7 +5,7 @@ use crate::{
     lab::{LONG, Lab, Sender, until, zip},
     rollout::{ORDER, follow, is_moving, with_file},
 };
-use std::{fs, process::Command, thread};
+use std::{fs, os::unix::net::UnixListener, path::Path, process::Command, thread};
 
 /// Each tested release and the one it is upgraded to.
 const STEPS: [(&str, &str); 2] = [("4.9.4", "5.5.1"), ("5.5.0", "5.5.1")];
@@ -100,6 +100,16 @@ pub fn a_release_that_does_not_run_brings_the_one_of_before_back(lab: &mut Lab) 
     lab.receive_all("Kept", "Broken", &sender.stop_all_acknowledged());
 }
 
+/// Breaks the next connection to a control socket, as an agent does that restarts.
+fn drop_one_request(socket: &Path) {
+    let aside = socket.with_extension("aside");
+    fs::rename(socket, &aside).unwrap();
+    let listener = UnixListener::bind(socket).unwrap();
+    listener.set_nonblocking(true).unwrap();
+    until(LONG, "the command asks its agent", || listener.accept().is_ok());
+    fs::rename(aside, socket).unwrap();
+}
+
 pub fn a_release_that_one_group_has_tried_comes_to_all_and_stays(lab: &mut Lab) {
     let sender = Sender::start_with_defaults(lab, "Kept", "stays", 50);
     let source = zip("5.5.1").display().to_string();
@@ -114,6 +124,7 @@ pub fn a_release_that_one_group_has_tried_comes_to_all_and_stays(lab: &mut Lab) 
         until(LONG, "one group runs the new release, and the other the old one", || {
             run_by("broker-b", "V5_5_1") && run_by("broker-a", "V5_5_0")
         });
+        drop_one_request(&agents[0].config.with_file_name("control.sock"));
         // A person ends the first trial early. The second one ends by itself.
         assert!(agents[1].run(&["upgrade", "--commit"]).status.success());
         upgrade.join().unwrap()

@@ -14,7 +14,7 @@ use super::{
 };
 use crate::{
     config::settings::Settings,
-    control::{Applied, Apply, Client, Decide, Decision, Held},
+    control::{Applied, Apply, Client, ControlError, Decide, Decision, Held},
     rocketmq::downgrade,
     sync::{Voters, proposal},
 };
@@ -210,9 +210,17 @@ impl UnderWay {
         Ok(failed)
     }
 
-    /// Returns the document that is in force now.
+    /// Returns the document that is in force now. Waits for an agent that restarts.
     async fn held(&self) -> anyhow::Result<Held> {
-        let held = self.client.documents().await?.pop();
+        let began = Instant::now();
+        let held = loop {
+            match self.client.documents().await {
+                Err(ControlError::Connect { .. } | ControlError::Broken(_)) if began.elapsed() < BLIP => {
+                    sleep(BETWEEN).await
+                }
+                answer => break answer?.pop(),
+            }
+        };
         held.context(text!("this host holds no document any more", "这台主机不再持有任何文档"))
     }
 
