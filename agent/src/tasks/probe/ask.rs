@@ -161,6 +161,9 @@ impl Asker {
             replication.resize_with(expected.partners.len(), Replication::default);
             let seen = if replication.iter().all(|it| it.is_held(*pid)) {
                 replication.iter_mut().map(Replication::still).collect()
+            } else if self.tracks.get(&name).is_some_and(|track| track.is_closed(*pid)) {
+                // A starting broker replicates with nobody, and needs the CPU that a listing would take.
+                see_all(replication, *pid, Fact::Known(Vec::new()))
             } else {
                 // Read the sockets at most once per round: with thousands of clients the table is long.
                 let sockets = sockets.get_or_insert_with(|| Fact::from(Sockets::read()));

@@ -57,6 +57,11 @@ impl Track {
         Some(quiet_for)
     }
 
+    /// Returns whether this process has refused every connection so far.
+    pub(super) fn is_closed(&self, pid: u32) -> bool {
+        self.pid == pid && self.asked.is_none()
+    }
+
     fn is_silent(&self) -> bool {
         self.asked.is_some_and(|(_, quiet_for)| !quiet_for.is_zero())
     }
