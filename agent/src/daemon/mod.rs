@@ -43,8 +43,8 @@ use crate::{
     supervise::{self, Backend, Supervisor, systemd},
     sync::{Cuts, Joins, RemoteReports},
     tasks::{
-        acting, agreement, declared, lost_hosts, new_masters, new_namesrvs, notify as tell, online, probe, rollout,
-        wake_up,
+        acting, agreement, declared, lost_hosts, new_masters, new_namesrvs, notify as tell, online, probe,
+        registration, rollout, wake_up,
     },
 };
 use rocketmq_agent_domain::{
@@ -191,6 +191,7 @@ impl Daemon {
         let (peers, seen) = (Arc::clone(&followers.peers), report.subscribe());
         tell::spawn(settings.notify_file.clone(), &settings.state_dir, peers, seen);
         lost_hosts::spawn(followers.online.subscribe(), rounds.clone());
+        registration::spawn(followers.online.subscribe(), pids.subscribe());
         wake_up::spawn(followers.online.subscribe(), services.clone(), rounds.clone());
         online::spawn(followers.online.subscribe(), services.clone(), rounds, reports.clone(), changed.clone());
         let (state_dir, aim) = (settings.state_dir.clone(), followers.rollout.subscribe());

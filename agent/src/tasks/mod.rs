@@ -11,5 +11,6 @@ pub mod new_namesrvs;
 pub mod notify;
 pub mod online;
 pub mod probe;
+pub mod registration;
 pub mod rollout;
 pub mod wake_up;

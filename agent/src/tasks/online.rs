@@ -269,7 +269,7 @@ fn is_missed(expected: &ExpectedBroker, facts: &BrokerFacts) -> bool {
 
 /// Makes a broker register at once. It does so whenever its permission is set, even to the same value. That is read anew,
 /// because a roll-out may just have given it back.
-async fn introduce(broker: &Broker) -> Result<(), RemotingError> {
+pub(super) async fn introduce(broker: &Broker) -> Result<(), RemotingError> {
     let config = broker.config().await?;
     let Some(permission) = config.get(PERMISSION) else { return Ok(()) };
     let mut same = OnlineConfig::default();

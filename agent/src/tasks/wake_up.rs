@@ -21,9 +21,9 @@ use tracing::{debug, info};
 /// The releases whose handling of the requests is known.
 const RELEASES: RangeInclusive<Version> = Version::new(5, 3, 3)..=Version::new(5, 5, 1);
 const TIMEOUT: Duration = Duration::from_secs(3);
-/// The pause between two checks whether both members answer, and how many checks fit between two rounds of the probe.
+/// The pause between two checks whether both members answer, and how many checks fit between two slow rounds of the probe.
 const PAUSE: Duration = Duration::from_millis(200);
-const CHECKS: u32 = 5;
+const CHECKS: u32 = 15;
 
 /// Starts the task. Every round of the probe wakes it.
 pub fn spawn(goals: watch::Receiver<Arc<Goal>>, services: watch::Receiver<Services>, mut rounds: watch::Receiver<()>) {
@@ -82,7 +82,7 @@ impl Slave {
     }
 }
 
-/// Wakes a slave if it can reach `master` within a second, and leaves no setting behind. Returns whether it did.
+/// Wakes a slave if it can reach `master` within 3 s, and leaves no setting behind. Returns whether it did.
 async fn attempt(client: Client, instance: Instance, master: Option<Partner>) -> bool {
     let (name, slave) = (&instance.launch.instance, Broker::new(&client, instance.address.to_string(), TIMEOUT));
     if let Some(master) = &master {
