@@ -10,7 +10,7 @@ use rocketmq_agent_domain::admission::offsets::Offsets;
 use std::fs;
 
 const TOPIC: &str = "Away";
-const ENTRY: &str = "Away@Shop";
+const ENTRY: &str = "Away@Buyers";
 const QUEUES: u32 = 2;
 
 /// A group, and the hosts of its master and slave.
@@ -55,8 +55,10 @@ pub fn what_was_consumed_from_the_slave_is_not_consumed_again_when_the_master_is
     // A consumer may end before it has committed all offsets.
     let consume = |lab: &Lab, broker: &Broker, wanted: i64| {
         poll(2 * LONG, "all is consumed and said", || {
-            let (_, said) =
-                with_key(lab, &["receive", "--topic", TOPIC, "--group", "Shop", "--expect", "1000", "--timeout", "15"]);
+            let (_, said) = with_key(
+                lab,
+                &["receive", "--topic", TOPIC, "--group", "Buyers", "--expect", "1000", "--timeout", "15"],
+            );
             let found = lab.wait(broker.consumer_offsets()).map_err(|error| error.to_string())?;
             if consumed(&found) == wanted { Ok(()) } else { Err(format!("{:?} {said}", found.get(ENTRY))) }
         });
@@ -70,7 +72,7 @@ pub fn what_was_consumed_from_the_slave_is_not_consumed_again_when_the_master_is
     consume(lab, &master, 20);
     until(LONG, "the master has written them down", || {
         let text = fs::read_to_string(&file).unwrap();
-        text.split_whitespace().collect::<String>().contains("\"Away@Shop\":{0:10,1:10}")
+        text.split_whitespace().collect::<String>().contains("\"Away@Buyers\":{0:10,1:10}")
     });
     send(lab, "without its master", 20);
     let unread = |lab: &Lab| {
@@ -78,7 +80,7 @@ pub fn what_was_consumed_from_the_slave_is_not_consumed_again_when_the_master_is
         (output.status.code(), String::from_utf8_lossy(&output.stdout).into_owned())
     };
     poll(LONG, "it is counted what the group has not read", || match unread(lab) {
-        (Some(3), said) if said.contains("Shop: 20") => Ok(()),
+        (Some(3), said) if said.contains("Buyers: 20") => Ok(()),
         other => Err(format!("{other:?}")),
     });
     let pid = lab.pid(at.master, at.name);
@@ -88,17 +90,17 @@ pub fn what_was_consumed_from_the_slave_is_not_consumed_again_when_the_master_is
         consume(lab, &slave, 40);
     });
     let said = lab.until_reason(at.master, at.name, "offsets-carried");
-    assert!(said.contains("messages that are therefore not consumed again: 20 (Away@Shop)"), "{said}");
+    assert!(said.contains("messages that are therefore not consumed again: 20 (Away@Buyers)"), "{said}");
     let third = send(lab, "with its master again", 20);
     let bodies = lab.dir.join("third.bodies");
     fs::write(&bodies, third.join("\n") + "\n").unwrap();
     let bodies = bodies.display().to_string();
     let (ok, said) =
-        with_key(lab, &["receive", "--topic", TOPIC, "--group", "Shop", "--bodies", &bodies, "--timeout", "240"]);
+        with_key(lab, &["receive", "--topic", TOPIC, "--group", "Buyers", "--bodies", &bodies, "--timeout", "240"]);
     assert!(ok && said.contains("received=20 distinct=20 "), "{said}");
     let kept = lab.folder(at.master, at.name).join("store/config/consumerOffset.json.before-carry");
     assert!(fs::read_to_string(kept).unwrap().contains(ENTRY));
     consume(lab, &master, 60);
     let said = unread(lab);
-    assert!(said.0.is_some_and(|status| status == 0 || status == 3) && !said.1.contains("Shop"), "{said:?}");
+    assert!(said.0.is_some_and(|status| status == 0 || status == 3) && !said.1.contains("Buyers"), "{said:?}");
 }
