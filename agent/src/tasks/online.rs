@@ -8,6 +8,7 @@
 use super::{
     disk_gate, drained,
     probe::{Changed, Service, Services},
+    registration::{Introductions, introduce, is_missed},
 };
 use crate::{
     peers::Peers,
@@ -28,8 +29,7 @@ use rocketmq_agent_domain::{
         facts::{BrokerFacts, MemberFacts, ServiceFacts},
         sync_policy::{Slave, Track, may_be_cut_off, slave_of},
     },
-    placement::MASTER_ID,
-    rocketmq::online::{Due, FENCED, IN_SYNC_REPLICAS, Live, PERMISSION, due},
+    rocketmq::online::{Due, FENCED, IN_SYNC_REPLICAS, Live, due},
     vocabulary::{Fact, HostName, InstanceName},
 };
 use std::{
@@ -39,7 +39,7 @@ use std::{
     time::{Duration, Instant},
 };
 use tokio::sync::watch;
-use tracing::{debug, info, warn};
+use tracing::{info, warn};
 
 /// The time limit for an answer of a broker.
 const TIMEOUT: Duration = Duration::from_secs(3);
@@ -50,11 +50,6 @@ const SOON: Duration = Duration::from_secs(3);
 
 /// How long a master of a group that elects it reaches nobody before it refuses messages.
 const CUT_OFF: Duration = Duration::from_secs(10);
-/// How often a broker is made to register, until it helps.
-const INTRODUCTIONS: u8 = 6;
-/// The pause between two of them. A broker registers only with NameServers that it has reached, and tries the others
-/// every 3 s (`NettyRemotingClient.scanAvailableNameSrv`, 5.5.0).
-const BETWEEN_INTRODUCTIONS: Duration = Duration::from_secs(2);
 
 /// What running brokers should have, and who else is in the cluster.
 #[derive(Debug)]
@@ -103,9 +98,7 @@ struct Known {
     taken: Option<Live>,
     /// How many members it was last seen to wait for.
     waits_for: Option<u32>,
-    /// How often it was made to register, and when last.
-    introduced: u8,
-    introduced_at: Option<Instant>,
+    introductions: Introductions,
     /// The controllers last counted other members as in sync, so sends wait for them.
     waits_for_members: bool,
     /// Since when it reaches neither a controller nor another member.
@@ -205,15 +198,8 @@ impl Task {
                 // Both values are valid.
                 let _ = change.set(send_fence::KEY, if is_fenced { FENCED } else { "0" });
             }
-            let is_early = known.introduced_at.is_some_and(|at| at.elapsed() < BETWEEN_INTRODUCTIONS);
-            if !is_missed(expected, facts) {
-                known.introduced = 0;
-            } else if is_of_release && !is_early && known.introduced < INTRODUCTIONS {
-                known.introduced += 1;
-                known.introduced_at = Some(Instant::now());
-                if let Err(error) = introduce(&broker).await {
-                    debug!(instance = %name, "{name} registers later: {error}");
-                }
+            if is_of_release && known.introductions.is_due(is_missed(expected, facts), Instant::now()) {
+                introduce(&broker, name).await;
             }
             let slaves = expected.partners.iter().zip(&facts.pairs).map(|(partner, pair)| {
                 let host = hosts.get(&partner.host).and_then(Fact::known);
@@ -249,33 +235,6 @@ impl Task {
             }
         }
     }
-}
-
-/// Returns whether a broker should register now. A 5.x broker does so 10 s after its start at the earliest, and then every
-/// 30 s (5.5.0 `BrokerController.start`). Until a master has, no client finds it. A slave learns where its master is only
-/// from the answer, so the master has no slave until then.
-fn is_missed(expected: &ExpectedBroker, facts: &BrokerFacts) -> bool {
-    let lacks = |id: u64| {
-        let mut namesrvs = facts.registered.values().filter_map(Fact::known);
-        namesrvs.any(|brokers| !brokers.contains_key(&id))
-    };
-    match expected.broker_id {
-        _ if expected.elections.is_some() => false,
-        // An acting slave first gives its master the newer offsets.
-        MASTER_ID => !expected.is_acting() && lacks(MASTER_ID),
-        slave => lacks(slave) || facts.lacks_connection() && !lacks(MASTER_ID),
-    }
-}
-
-/// Makes a broker register at once. It does so whenever its permission is set, even to the same value. That is read anew,
-/// because a roll-out may just have given it back.
-pub(super) async fn introduce(broker: &Broker) -> Result<(), RemotingError> {
-    let config = broker.config().await?;
-    let Some(permission) = config.get(PERMISSION) else { return Ok(()) };
-    let mut same = OnlineConfig::default();
-    // The broker's current value is valid.
-    let _ = same.set(OnlineKey::BrokerPermission, permission);
-    broker.update_config(&same).await
 }
 
 /// Returns how many members a master should wait for; `None` if it already does.

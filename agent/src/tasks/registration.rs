@@ -1,20 +1,26 @@
-//! Makes a starting broker of 5.x register as soon as its port opens. [`super::online`] does the same for every broker that
-//! a NameServer lacks, but only after a round of the probe. While JVMs start, such a round takes seconds.
+//! Makes brokers register sooner than they would by themselves. The task here acts when the port of a starting 5.x broker
+//! opens, because a round of the probe takes seconds while JVMs start. After each round, [`super::online`] tries again for
+//! every broker that [`is_missed`].
 
-use super::{
-    online::{Goal, introduce},
-    probe::Pids,
-};
+use super::{online::Goal, probe::Pids};
 use crate::rocketmq::{
     acl,
-    remoting::{Broker, Client, NameServer},
+    remoting::{Broker, Client, NameServer, OnlineConfig, OnlineKey},
 };
 use futures_util::future::join_all;
 use rocketmq_agent_domain::{
     desired::{ExpectedBroker, Instance},
+    health::facts::BrokerFacts,
     placement::MASTER_ID,
+    rocketmq::online::PERMISSION,
+    vocabulary::{Fact, InstanceName},
 };
-use std::{collections::BTreeMap, net::SocketAddr, sync::Arc, time::Duration};
+use std::{
+    collections::BTreeMap,
+    net::SocketAddr,
+    sync::Arc,
+    time::{Duration, Instant},
+};
 use tokio::{
     net::TcpStream,
     sync::watch,
@@ -28,6 +34,11 @@ const PAUSE: Duration = Duration::from_millis(200);
 const BY_ITSELF: Duration = Duration::from_secs(10);
 /// The time limit for a NameServer.
 const TIMEOUT: Duration = Duration::from_secs(3);
+/// How often a broker is made to register, until it helps.
+const INTRODUCTIONS: u8 = 6;
+/// The pause between two of them. A broker registers only with NameServers that it has reached, and tries the others
+/// every 3 s (`NettyRemotingClient.scanAvailableNameSrv`, 5.5.0).
+const BETWEEN_INTRODUCTIONS: Duration = Duration::from_secs(2);
 
 /// Starts the task. Every new process wakes it.
 pub fn spawn(goals: watch::Receiver<Arc<Goal>>, mut pids: watch::Receiver<Pids>) {
@@ -62,10 +73,8 @@ async fn follow(instance: Instance, goals: watch::Receiver<Arc<Goal>>) {
     }
     let (name, client) = (&instance.launch.instance, Client::new(TIMEOUT));
     acl::renew(&client, goal.desired.acl.as_ref(), &goal.desired.over_tls);
-    if timeout(BY_ITSELF, is_due(&client, expected, &goal.desired.namesrvs)).await.unwrap_or(false)
-        && let Err(error) = introduce(&Broker::new(&client, instance.address.to_string(), BY_ITSELF)).await
-    {
-        debug!(instance = %name, "{name} registers later: {error}");
+    if timeout(BY_ITSELF, is_due(&client, expected, &goal.desired.namesrvs)).await.unwrap_or(false) {
+        introduce(&Broker::new(&client, instance.address.to_string(), BY_ITSELF), name).await;
     }
 }
 
@@ -82,5 +91,71 @@ async fn is_due(client: &Client, expected: &ExpectedBroker, namesrvs: &[SocketAd
             _ if is_missing => sleep(PAUSE).await,
             _ => return true,
         }
+    }
+}
+
+/// Returns whether a broker should register now. A 5.x broker does so 10 s after its start at the earliest, and then every
+/// 30 s (5.5.0 `BrokerController.start`). Until a master has, no client finds it. A slave learns where its master is only
+/// from the answer, so the master has no slave until then.
+pub(super) fn is_missed(expected: &ExpectedBroker, facts: &BrokerFacts) -> bool {
+    let lacks = |id: u64| {
+        let mut namesrvs = facts.registered.values().filter_map(Fact::known);
+        namesrvs.any(|brokers| !brokers.contains_key(&id))
+    };
+    match expected.broker_id {
+        _ if expected.elections.is_some() => false,
+        // An acting slave first gives its master the newer offsets.
+        MASTER_ID => !expected.is_acting() && lacks(MASTER_ID),
+        slave => lacks(slave) || facts.lacks_connection() && !lacks(MASTER_ID),
+    }
+}
+
+/// Makes a broker register at once. It does so whenever its permission is set, even to the same value. That is read anew,
+/// because a roll-out may just have given it back.
+pub(super) async fn introduce(broker: &Broker, name: &InstanceName) {
+    let set_again = async {
+        let config = broker.config().await?;
+        let Some(permission) = config.get(PERMISSION) else { return Ok(()) };
+        let mut same = OnlineConfig::default();
+        // The broker's current value is valid.
+        let _ = same.set(OnlineKey::BrokerPermission, permission);
+        broker.update_config(&same).await
+    };
+    if let Err(error) = set_again.await {
+        debug!(instance = %name, "{name} registers later: {error}");
+    }
+}
+
+/// How often one process was made to register in vain, and when last. Each try makes the broker write its file.
+#[derive(Debug, Default)]
+pub(super) struct Introductions {
+    count: u8,
+    last: Option<Instant>,
+}
+
+impl Introductions {
+    /// Returns whether to try now, and counts that try.
+    pub(super) fn is_due(&mut self, is_missed: bool, now: Instant) -> bool {
+        if !is_missed {
+            self.count = 0;
+            return false;
+        }
+        let is_due = self.count < INTRODUCTIONS && self.last.is_none_or(|at| at + BETWEEN_INTRODUCTIONS <= now);
+        if is_due {
+            *self = Self { count: self.count + 1, last: Some(now) };
+        }
+        is_due
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_broker_gets_six_tries_each_time_that_it_is_missed() {
+        let (mut tries, began) = (Introductions::default(), Instant::now());
+        let due = (0..24).filter(|second| tries.is_due(*second != 20, began + Duration::from_secs(*second)));
+        assert_eq!(Vec::from_iter(due), [0, 2, 4, 6, 8, 10, 21, 23]);
     }
 }
