@@ -143,7 +143,7 @@ pub fn more() -> Vec<Suite<Lab>> {
             claims: elected(),
         },
         Suite {
-            name: "upgrade",
+            name: "upgrade-4.9.4",
             lab: || Lab::new(16, "4.9.4", "2m-2s-sync", 2, SMALL_FILES),
             claims: claims![Lab:
                 claims::one_file_brings_up_two_namesrvs_and_four_brokers_in_sync,
