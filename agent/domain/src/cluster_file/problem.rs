@@ -81,6 +81,7 @@ pub const WARNINGS: &[&str] = &[
     "known-fault",
     "known-vulnerability",
     "newer-release",
+    "proxy-without-timers",
     "witness-without-vote",
 ];
 

@@ -1,4 +1,4 @@
-//! The rules for keys that have no effect without another key.
+//! The rules for keys that have no effect without another key, or that a service needs.
 
 use super::acting;
 use crate::cluster_file::{ClusterFile, JvmFile, problem::Problems};
@@ -15,6 +15,9 @@ const NEEDS: [(&str, &str); 2] =
 pub(super) fn judge(file: &ClusterFile, problems: &mut Problems<'_>) {
     let brokers: Vec<&JvmFile> = file.brokers().flat_map(|roles| [&roles.jvm, &roles.master, &roles.slave]).collect();
     let namesrvs: Vec<&JvmFile> = file.hosts.iter().map(|host| &host.namesrv.jvm).chain([&file.namesrv.jvm]).collect();
+    if file.proxy.is_some() {
+        judge_timers(&brokers, problems);
+    }
     let both_ways = PAIRS.iter().flat_map(|(of_broker, of_namesrv)| {
         [
             (*of_broker, &brokers, *of_namesrv, &namesrvs, "namesrv.config"),
@@ -42,5 +45,16 @@ pub(super) fn judge(file: &ClusterFile, problems: &mut Problems<'_>) {
                 text!("set {partner} = true in {table}, or remove it", "在 {table} 中设置 {partner} = true，或去掉它"),
             );
         }
+    }
+}
+
+/// Consumers that use gRPC receive with POP. A broker without timers refuses that (`PopMessageProcessor`, 5.3.3-5.5.1).
+fn judge_timers(brokers: &[&JvmFile], problems: &mut Problems<'_>) {
+    const KEY: &str = "timerWheelEnable";
+    for layer in brokers {
+        let Some(off) = layer.config.get(KEY).filter(|it| it.value == "false") else { continue };
+        let what = text!("keeps gRPC consumers from receiving messages", "会让 gRPC 消费者收不到消息");
+        let fix = text!("remove it if consumers use a proxy", "如果有消费者使用 proxy，请去掉它");
+        problems.warn(off.at, "proxy-without-timers", format!("{}.config.{KEY}", layer.path), what, fix);
     }
 }

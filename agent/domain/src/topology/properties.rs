@@ -174,6 +174,14 @@ mod tests {
     }
 
     #[test]
+    fn proxies_need_the_timers_of_the_brokers() {
+        let with = |value, proxy| warned("5.5.0", &format!("[broker.config]\ntimerWheelEnable = {value}\n{proxy}"));
+        assert_eq!(with(false, "[proxy]\n"), [(9, "proxy-without-timers")]);
+        assert_eq!(with(true, "[proxy]\n"), []);
+        assert_eq!(with(false, ""), []);
+    }
+
+    #[test]
     fn a_key_that_is_let_through_is_not_judged() {
         assert!(warned("5.5.0", "extra_keys = [\"ourOwn\"]\n[broker.config]\nourOwn = \"48h\"\n").is_empty());
     }

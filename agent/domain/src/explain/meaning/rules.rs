@@ -143,6 +143,10 @@ meanings! {
         "Two instances of a host need the same port. A broker uses port-2, port and port+1." => "一台主机上的两个实例要用同一个端口；broker 占用 port-2、port 和 port+1。",
         "The second one would serve for a moment and then end." => "第二个会服务片刻，然后结束。",
         "Leave at least 4 between the ports of two brokers." => "让两个 broker 的端口相差 4 或更多。";
+    "proxy-without-timers":
+        "The cluster has proxies, but timerWheelEnable is false on a broker." => "集群有 proxy，但某个 broker 的 timerWheelEnable 是 false。",
+        "That broker accepts messages, but refuses to deliver them to gRPC consumers." => "这个 broker 接收消息，却拒绝把它们交给 gRPC 消费者。",
+        "Remove the key." => "去掉这个键。";
     "reserved-name":
         "A group has a name that the agent uses for something else on a host, or a topic has one of RocketMQ's own names." => "组的名字与主机上别的东西同名，或者主题用了 RocketMQ 自己的名字。";
     "syntax":
