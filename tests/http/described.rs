@@ -10,6 +10,8 @@ async fn schemathesis_finds_no_answer_that_is_not_described() {
     let agent = Agent::start(Some(healthy("vm1"))).await;
     let program = concat!(env!("CARGO_MANIFEST_DIR"), "/target/tools/web/bin/schemathesis");
     let mut command = Command::new(program);
+    // It writes a cache into its working folder.
+    command.current_dir(env!("CARGO_TARGET_TMPDIR"));
     // 503 says that something is not ready, as load balancers expect.
     command.args([
         "run",
