@@ -3,6 +3,7 @@
 //! The rules are in `rocketmq_agent_domain::rollout`.
 
 mod orders;
+mod requests;
 
 pub use orders::{ByHand, Order, Progress, Wanted};
 
@@ -13,10 +14,7 @@ use crate::{
         files::{self, FileError},
     },
     peers::{Patience, Peers},
-    rocketmq::{
-        acl,
-        remoting::{Broker, Client, Controller, OnlineConfig, OnlineKey, Replica},
-    },
+    rocketmq::{acl, remoting::Client},
     sync::RemoteReports,
 };
 use rocketmq_agent_domain::{
@@ -199,7 +197,7 @@ impl Task {
             (Restart::Manual, None, None) if !is_asked => Vec::new(),
             _ => self.ask(own).await,
         };
-        let permission = self.permission().await;
+        let (permission, has_backlog) = (self.permission().await, self.has_backlog().await);
         let facts = Facts {
             now: clock::now(),
             restart: goal.restart,
@@ -212,6 +210,7 @@ impl Task {
             sync: goal.sync,
             by_controllers: !goal.controllers.is_empty(),
             permission,
+            has_backlog,
         };
         let outcome = step(self.record.clone(), &facts, &self.turns.borrow().turns);
         let changed = outcome.record.as_ref().map(|it| it.phase) != self.record.as_ref().map(|it| it.phase);
@@ -253,71 +252,6 @@ impl Task {
             }
         }
         hosts
-    }
-
-    /// Reads the brokerPermission that the recorded master runs with.
-    async fn permission(&self) -> Fact<String> {
-        let Some(record) = self.record.as_ref().filter(|it| it.role == Role::Master && it.phase.is_in_flight()) else {
-            return Fact::Unknown(text!("it was not asked", "还没有问它"));
-        };
-        let broker = Broker::new(&self.client, record.address.to_string(), TIMEOUT);
-        match broker.config().await {
-            Ok(mut config) => match config.remove(PERMISSION) {
-                Some(value) => Fact::Known(value),
-                None => Fact::Unknown(text!("it says nothing of {PERMISSION}", "它没有说 {PERMISSION}")),
-            },
-            Err(error) => Fact::from(Err(error)),
-        }
-    }
-
-    /// Has another in-sync member elected as master. The next step checks whether that worked.
-    async fn hand_over(&self, goal: &Goal, record: &Record, own: &HostReport) {
-        let name = &record.instance;
-        let Some(report) = own.instances.iter().find(|it| it.instance == *name) else { return };
-        match self.elect_another(goal, name, &report.address).await {
-            Ok(Some(next)) => info!(instance = %name, "{name}: {} is to be its master", next.broker_address),
-            Ok(None) => warn!(instance = %name, "{name}: no other member is in sync to be its master"),
-            Err(error) => warn!(instance = %name, "{name}: no other master is elected: {error:#}"),
-        }
-    }
-
-    async fn elect_another(&self, goal: &Goal, name: &InstanceName, own: &str) -> anyhow::Result<Option<Replica>> {
-        for address in &goal.controllers {
-            let controller = Controller::new(&self.client, address.to_string(), TIMEOUT);
-            if !controller.metadata().await.is_ok_and(|said| said.is_leader) {
-                continue;
-            }
-            let mut states = controller.sync_states(&[name.as_str()]).await?;
-            let state = states.remove(name.as_str()).unwrap_or_default();
-            let wanted = self.orders.1.to().map(|to| {
-                let member = goal.brokers.iter().find(|(group, at)| group.as_str() == name.as_str() && at.host == *to);
-                member.map(|(_, at)| at.client_address.to_string())
-            });
-            let is_wanted =
-                |it: &Replica| wanted.as_ref().is_none_or(|it_is| it_is.as_ref() == Some(&it.broker_address));
-            let mut others = state.in_sync_replicas.into_iter().filter(|it| it.alive && it.broker_address != own);
-            let next = others.find(is_wanted);
-            if let Some(next) = &next {
-                controller.elect(&goal.cluster, name.as_str(), next.broker_id).await?;
-            }
-            return Ok(next);
-        }
-        anyhow::bail!(text!("no controller leads", "没有 controller 是 leader"))
-    }
-
-    async fn permit(&self, record: &Record, value: &str) {
-        let broker = Broker::new(&self.client, record.address.to_string(), TIMEOUT);
-        let mut change = OnlineConfig::default();
-        let name = &record.instance;
-        let done = match change.set(OnlineKey::BrokerPermission, value) {
-            Ok(()) => broker.update_config(&change).await.map_err(anyhow::Error::from),
-            Err(error) => Err(error.into()),
-        };
-        match done {
-            Ok(()) => info!(instance = %name, "{name}: {PERMISSION} = {value}"),
-            // The next step reads the permission and tries again.
-            Err(error) => warn!(instance = %name, "{name}: {PERMISSION} = {value} is not set: {error:#}"),
-        }
     }
 
     fn publish(&self, turns: BTreeMap<InstanceName, Turn>) {

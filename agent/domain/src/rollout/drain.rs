@@ -21,8 +21,9 @@ use std::time::Duration;
 pub const ROUTES_AGE: Duration = Duration::from_secs(35);
 /// A master counts as drained after this long without a new message.
 pub const STILL: Duration = Duration::from_secs(6);
-/// The longest drain. All clients have new routes long before, so messages that still arrive come from the broker
-/// itself: delayed messages and retries.
+/// A master with delayed or retry messages may never stand still. Its clients get time for two new routes instead.
+pub const WITH_BACKLOG: Duration = ROUTES_AGE.saturating_mul(2);
+/// The longest drain. A client that still sends by then does not ask for routes.
 const LONGEST_DRAIN: Duration = Duration::from_secs(300);
 /// The agent repeats its request for another master after this time.
 const ELECTION: Duration = Duration::from_secs(20);
@@ -49,7 +50,7 @@ pub(super) fn drain(mut record: Record, seen: &InstanceReport, facts: &Facts<'_>
     let is_still = record.puts.is_some_and(|(_, since)| facts.now.since(since) >= STILL);
     let waits = if drained < ROUTES_AGE {
         finding::DRAINING_ROUTES
-    } else if !is_still && drained < LONGEST_DRAIN {
+    } else if !is_still && drained < if facts.has_backlog { WITH_BACKLOG } else { LONGEST_DRAIN } {
         finding::DRAINING_SENDS
     } else if !seen.lag.is_some_and(Lag::is_zero) {
         finding::DRAINING_SLAVE

@@ -6,7 +6,7 @@
 
 use super::{
     Seat,
-    drain::{ROUTES_AGE, count_puts, drain},
+    drain::{WITH_BACKLOG, count_puts, drain},
     finding,
     gate::{host_obstacle, instance_of, obstacle},
     record::{Act, Facts, Next, Record},
@@ -83,7 +83,7 @@ pub(super) fn go_on(mut record: Record, seen: &InstanceReport, facts: &Facts<'_>
             (Some(record), Act::Nothing, Some(finding::DRAINING_LENT.with(&[])))
         }
         Phase::Drained if is_same_process && slave == Slave::Rests && may_follow(&record, seen, facts) => {
-            let since = Timestamp(facts.now.0.saturating_sub(ROUTES_AGE.as_millis() as u64));
+            let since = Timestamp(facts.now.0.saturating_sub(WITH_BACKLOG.as_millis() as u64));
             let record = Record { verb: Verb::Renew, phase: Phase::Draining, since, ..record };
             (Some(record), Act::Nothing, None)
         }

@@ -12,7 +12,7 @@ mod lend;
 mod record;
 mod step;
 
-pub use drain::{PUTS, ROUTES_AGE, STILL};
+pub use drain::{PUTS, ROUTES_AGE, STILL, WITH_BACKLOG};
 pub use gate::{Seat, in_turn, obstacle, order};
 pub use lend::{asks, borrowers};
 pub use record::{Act, Facts, Record, StepResult};

@@ -80,6 +80,8 @@ pub struct Facts<'f> {
     pub by_controllers: bool,
     /// The brokerPermission that the recorded master runs with, if it was asked.
     pub permission: Fact<String>,
+    /// That master is known to hold delayed or retry messages, which it writes again under a fence.
+    pub has_backlog: bool,
 }
 
 /// The result of a step.

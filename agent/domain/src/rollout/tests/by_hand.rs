@@ -51,6 +51,23 @@ fn an_order_by_hand_goes_through_the_gate_and_a_stop_stays() {
 }
 
 #[test]
+fn a_master_that_keeps_storing_is_drained_for_long_unless_it_has_a_backlog() {
+    let seconds = |has_backlog| {
+        let mut world = World::new(2);
+        world.has_backlog = has_backlog;
+        world.nothing_is_due();
+        world.wish(0, 1, Verb::Restart);
+        while world.moved.is_empty() {
+            *world.agents[0].truth.instances[1].figures.get_mut(PUTS).unwrap() += 1.0;
+            world.everybody_in_turn();
+        }
+        world.now.0 / 1000
+    };
+    let [with, without] = [true, false].map(seconds);
+    assert!((70..120).contains(&with) && without > 300, "{with} {without}");
+}
+
+#[test]
 fn while_it_is_paused_nothing_moves_and_a_drain_is_undone() {
     let mut world = World::new(2);
     world.nothing_is_due();

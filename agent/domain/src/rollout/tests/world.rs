@@ -46,6 +46,7 @@ pub struct World {
     pub moved: Vec<String>,
     pub by_controllers: bool,
     pub sync: bool,
+    pub has_backlog: bool,
 }
 
 impl World {
@@ -125,7 +126,7 @@ impl World {
         let by_controllers = mode == "controller";
         let sync = by_controllers || mode == "2m-2s-sync";
         let (restart, moved) = (Restart::Auto, Vec::new());
-        Self { order, agents, now: Timestamp(1), next_pid, restart, moved, by_controllers, sync }
+        Self { order, agents, now: Timestamp(1), next_pid, restart, moved, by_controllers, sync, has_backlog: false }
     }
 
     /// Elects another member than that host's as master, if the group elects its master and another member runs.
@@ -220,6 +221,7 @@ impl World {
             sync: self.sync,
             by_controllers: self.by_controllers,
             permission: Fact::Known(has.unwrap_or("6".to_owned())),
+            has_backlog: self.has_backlog,
         };
         let before = agent.record.take();
         let outcome = step(before.clone(), &facts, &agent.turns);
