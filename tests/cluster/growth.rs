@@ -24,6 +24,18 @@ pub fn a_new_group_gets_topics_and_messages_by_itself(lab: &mut Lab) {
     lab.receive_all(TOPIC, "Grown", &sender.stop_all_acknowledged());
 }
 
+pub fn an_interrupted_removal_is_taken_back_and_the_group_serves_again(lab: &mut Lab) {
+    let master = lab.broker(lab.master_of(GROUP), GROUP);
+    let has = |permission: &str| lab.wait(master.config()).is_ok_and(|it| it["brokerPermission"] == permission);
+    let mut removes = lab.agents[0].command(&["group", "remove", GROUP, "--yes"]).spawn().unwrap();
+    until(LONG, "the master is fenced", || has("4"));
+    removes.kill().and_then(|()| removes.wait()).unwrap();
+    let (ok, said) = run(lab, "vm2", &["group", "recommission", GROUP, "--yes"]);
+    assert!(ok, "{said}");
+    until(LONG, "the master accepts messages again", || has("6"));
+    lab.until_ready();
+}
+
 pub fn a_group_is_removed_after_its_messages_were_read_and_no_send_fails(lab: &mut Lab) {
     let sender = Sender::start_with_defaults(lab, TOPIC, "shrinks", 100);
     sender.until_acknowledged(500);

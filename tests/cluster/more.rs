@@ -192,6 +192,7 @@ pub fn more() -> Vec<Suite<Lab>> {
                 repository::a_plain_file_in_a_repository_is_followed_and_a_roll_back_lasts,
                 face::apply_waits_until_all_brokers_run_with_the_change,
                 growth::a_new_group_gets_topics_and_messages_by_itself,
+                growth::an_interrupted_removal_is_taken_back_and_the_group_serves_again,
                 growth::a_group_is_removed_after_its_messages_were_read_and_no_send_fails,
                 growth::a_cluster_is_given_up_and_its_messages_stay,
             ],

@@ -1,11 +1,65 @@
-//! Tests what `host drain` tells, and what it refuses.
+//! Tests `host drain`: its order, its end, what it tells, and what it refuses.
 
-use crate::{lab::Lab, one_file::share_a_secret, vm};
-use rocketmq_agent::rocketmq::remoting::OutgoingMessage;
+use crate::{
+    commit_logs::all_logs_agree,
+    lab::Lab,
+    one_file::{generation, share_a_secret},
+    real::{LONG, Sender, poll, until},
+    vm,
+};
+use rocketmq_agent::rocketmq::{
+    backlog,
+    remoting::{Broker, OutgoingMessage},
+};
+use rocketmq_agent_domain::rocketmq::online::PERMISSION;
+use std::time::Duration;
 
 fn host(lab: &Lab, words: &[&str]) -> Result<String, String> {
     let output = lab.vms[0].exec(&[&["rocketmq-agent", "host"], words, &["--yes"]].concat());
     if output.status.success() { Ok(vm::text(&output)) } else { Err(vm::text(&output)) }
+}
+
+/// Returns the permission of the master on vm1, as soon as it answers. Its agent may not run yet.
+fn permission(lab: &Lab) -> String {
+    let master = Broker::new(&lab.client, format!("{}:10911", lab.vms[0].address), Duration::from_secs(3));
+    let config = || lab.wait(master.config()).map_err(|error| error.to_string());
+    poll(LONG, "the master answers", config)[PERMISSION].clone()
+}
+
+/// Neither the end of `--for` nor a restart of the agent is a return.
+pub fn a_drained_host_serves_again_when_it_is_back_and_no_send_fails(lab: &mut Lab) {
+    share_a_secret(lab);
+    lab.warm_up("Kept");
+    let sender = Sender::start_with_defaults(lab, "Kept", "back", 100);
+    let mut drain = lab.vms[1].begin(&["rocketmq-agent", "host", "drain", "vm1", "--for", "1s", "--yes"]);
+    lab.until_reason("vm1", "broker-a", "fence-pending");
+    assert_eq!((lab.get("vm1", "/readyz").unwrap().0, permission(lab).as_str()), (503, "6"), "load balancers first");
+    assert!(drain.wait().unwrap().success());
+    let drained = generation(lab, "vm2");
+    lab.vms[0].ok(&["systemctl", "restart", "rocketmq-agent"]);
+    lab.until_reason("vm1", "broker-a", "drain-overdue");
+    sender.until_acknowledged(1500);
+    assert_eq!((generation(lab, "vm2"), permission(lab).as_str()), (drained, "4"));
+
+    lab.vm("vm1").power_off();
+    sender.until_acknowledged(2000);
+    lab.vm("vm1").boot();
+    assert_eq!(permission(lab), "4", "the fence survives the boot");
+    lab.until_ready();
+    sender.until_acknowledged_by("broker-a", 100);
+    assert!(lab.vms[0].ok(&["rocketmq-agent", "history", "--audit"]).contains("undrain"));
+    assert!(host(lab, &["undrain", "vm1"]).unwrap().contains("vm1 is not drained"));
+    lab.receive_all("Kept", "Back", &sender.stop_all_acknowledged());
+    all_logs_agree(lab);
+}
+
+pub fn a_drain_that_another_operator_ends_does_not_release_the_host(lab: &mut Lab) {
+    share_a_secret(lab);
+    let mut drain = lab.vms[1].begin(&["rocketmq-agent", "host", "drain", "vm1", "--yes"]);
+    until(LONG, "the master is fenced", || permission(lab) == "4");
+    host(lab, &["undrain", "vm1"]).unwrap();
+    assert!(!drain.wait().unwrap().success(), "it says that a host with clients can be switched off");
+    lab.until_ready();
 }
 
 /// A timer message is due every second for ten minutes, so the commit log of the fenced master never stands still.
@@ -28,6 +82,20 @@ pub fn a_drain_counts_what_bypasses_the_fence_and_does_not_wait_for_it(lab: &mut
         assert!(said.contains(counted) && unread.contains(counted), "{counted}");
     }
     lab.until_ready();
+}
+
+/// One timer message is due each second. A drain that waits for a still log ends at its limit, after 300 of them.
+pub fn a_restart_does_not_wait_for_timer_messages(lab: &mut Lab) {
+    lab.warm_up("Kept");
+    let master = lab.broker("vm1", "broker-a");
+    for seconds in 1..600 {
+        let message = OutgoingMessage::new("Kept", 0, "tick").property("TIMER_DELAY_SEC", &seconds.to_string());
+        lab.wait(master.send(message)).unwrap();
+    }
+    lab.vms[0].ok(&["rocketmq-agent", "restart", "broker-a"]);
+    lab.until_ready();
+    let left = backlog::timers(&lab.wait(master.runtime_info()).unwrap());
+    assert!(left > 300, "{left} timer messages are left");
 }
 
 /// Both members of broker-a are on the two hosts.

@@ -70,8 +70,11 @@ pub fn more() -> Vec<Suite<Lab>> {
             lab: || Lab::new("bookworm", "5.5.0", "2m-2s-sync", &["vm1", "vm2"]).without_shortcuts(),
             claims: claims![Lab:
                 bring_up::the_package_and_one_file_bring_up_four_brokers_in_sync,
+                drains::a_drained_host_serves_again_when_it_is_back_and_no_send_fails,
+                drains::a_drain_that_another_operator_ends_does_not_release_the_host,
                 switchover::an_interrupted_switchover_gives_the_master_its_writers_back,
                 switchover::a_switchover_fails_no_send_and_delivers_delayed_messages_once,
+                drains::a_restart_does_not_wait_for_timer_messages,
                 drains::a_drain_counts_what_bypasses_the_fence_and_does_not_wait_for_it,
                 wake_up::a_wake_up_that_was_interrupted_is_finished,
                 bring_up::stopping_the_hosts_leaves_no_abort_file,

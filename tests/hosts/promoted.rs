@@ -162,14 +162,16 @@ pub fn a_slave_that_lost_its_power_is_promoted_on_a_persons_word_only(lab: &mut 
 /// An operator does this to add memory, for example. No client may notice that the host is gone.
 pub fn a_drained_host_is_switched_off_and_on_and_no_send_fails(lab: &mut Lab) {
     share_a_secret(lab);
-    let strict = lab.vm("vm1").read(FILE);
+    let drain = ["rocketmq-agent", "host", "drain", "vm2", "--yes", "--keep", "--for", "1h", "-m", "more memory"];
+    let (strict, refused) = (lab.vm("vm1").read(FILE), lab.vm("vm1").exec(&drain));
+    assert!(!refused.status.success() && vm::text(&refused).contains("--accept-outage"), "{refused:?}");
     apply(lab.vm("vm1"), &strict.replace("\"strict\"", "\"available\""));
     lab.until_ready();
     let sender = Sender::start_with_defaults(lab, "Kept", "drained", RATE);
     sender.until_acknowledged(2 * RATE as usize);
-    let said =
-        lab.vm("vm1").ok(&["rocketmq-agent", "host", "drain", "vm2", "--yes", "--for", "1h", "-m", "more memory"]);
-    assert!(said.contains("vm2 can be switched off"), "{said}");
+    let said = lab.vm("vm1").ok(&drain);
+    assert!(said.contains("no change of the cluster file can be committed"), "{said}");
+    assert!(said.contains("vm2 stays drained") && said.contains("vm2 can be switched off"), "{said}");
     let (_, said) = lab.get("vm2", "/readyz?verbose").unwrap();
     assert!(said.contains("its host is drained (more memory)"), "{said}");
     lab.vm("vm2").power_off();

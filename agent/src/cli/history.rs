@@ -238,6 +238,7 @@ mod tests {
             remarks: vec![waits],
             timelines: true,
             fences: true,
+            boot: None,
         };
         let own = HostConfig { host: state.host.clone(), state: Some(state), error: None };
         let silent =

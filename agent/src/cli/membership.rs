@@ -165,6 +165,8 @@ pub(super) struct Drain {
     accept_outage: bool,
     #[arg(long, help = help!("Also if another host is drained", "即使另一台主机已在维护中"))]
     force: bool,
+    #[arg(long, help = help!("Stay drained after a boot, until `host undrain`", "重新启动之后仍保持维护状态，直到 `host undrain`"))]
+    keep: bool,
     #[command(flatten)]
     how: Planned,
 }

@@ -71,5 +71,6 @@ fn state(report: &HostReport, own: &HostState, history: &[Entry]) -> HostState {
         remarks: config.remarks.clone(),
         timelines: config.timelines,
         fences: config.fences,
+        boot: config.boot.clone(),
     }
 }

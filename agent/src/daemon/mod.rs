@@ -12,6 +12,7 @@ mod ports;
 mod servers;
 mod synced;
 mod trial;
+mod undrain;
 
 use self::{
     base::{account_problem, claim_base},
@@ -165,6 +166,7 @@ impl Daemon {
             let own = (pids.subscribe(), account, Arc::clone(&cuts));
             let answers = (&published, taken, Joins::new(&settings));
             servers::serve_sync((sync_address, &ports), synced, &followers, own, answers);
+            tokio::spawn(undrain::watch(synced.handle.clone(), settings.state_dir.clone(), report.subscribe()));
         }
         let not_followed = servers::follow(&settings, synced.as_ref());
         if goal.waits.is_none() {

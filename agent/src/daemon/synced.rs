@@ -250,6 +250,7 @@ impl Synced {
             remarks,
             timelines: true,
             fences: true,
+            boot: state.boot,
             refused: refused.into_iter().map(|(reason, count)| (reason.to_owned(), count)).collect(),
             notifies: false,
         }

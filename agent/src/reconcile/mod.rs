@@ -269,7 +269,8 @@ impl<S: Supervisor> Reconciler<S> {
                 let process = observed.processes.get(name).unwrap_or(&unknown);
                 // The answers of an earlier process say nothing about this one.
                 let service = services.get(name).filter(|service| pid_of(process) == Some(service.pid));
-                let mut report = health::judge_instance(instance, process, service.map(|service| &service.facts));
+                let facts = service.map(|service| &service.facts);
+                let mut report = health::judge_instance(instance, process, facts);
                 if report.state == State::Starting
                     && let Some(found) = state::recovery(&instance.launch, self.account)
                 {
@@ -283,7 +284,8 @@ impl<S: Supervisor> Reconciler<S> {
                 report.restart_pending = plan.restart_pending.contains(name);
                 report.rollout = turns.turns.get(name).cloned();
                 rollout::forgive(&mut report);
-                health::drained::judge(goal.desired.drained.as_ref(), instance, clock::in_words, &mut report);
+                let time = (clock::now(), clock::in_words);
+                health::drained::judge(goal.desired.drained.as_ref(), instance, facts, time, &mut report);
                 if new_masters::is_fenced(instance) {
                     health::drained::is_new(instance, &mut report);
                 }

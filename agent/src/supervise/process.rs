@@ -3,11 +3,8 @@
 
 use rocketmq_agent_domain::{
     health::hang::Activity,
-    observed::{
-        boot::{self, Boot},
-        ended::Occupant,
-    },
-    vocabulary::Timestamp,
+    observed::ended::Occupant,
+    vocabulary::{Boot, Timestamp},
 };
 use serde::{Deserialize, Serialize};
 use std::{
@@ -54,15 +51,22 @@ impl Identity {
     /// # Errors
     /// /proc cannot be read.
     pub fn is_of_an_earlier_boot(&self) -> io::Result<bool> {
-        // An unprivileged account may not be allowed to read the start time of the first process.
-        let now = Boot { id: boot_id()?, first_process: start_ticks(1).ok().flatten() };
-        Ok(boot::is_of_an_earlier_one(&self.boot_id, self.start_ticks, &now))
+        Ok(boot()?.is_after(&self.boot_id, self.start_ticks))
     }
 
     /// Returns the microseconds from boot to the process's start. The kernel's log uses the same clock.
     pub fn started_after_boot(&self) -> u64 {
         self.start_ticks * 1_000_000 / TICKS_PER_SECOND
     }
+}
+
+/// Returns the host's current boot.
+///
+/// # Errors
+/// /proc cannot be read.
+pub fn boot() -> io::Result<Boot> {
+    // An unprivileged account may not be allowed to read the start time of the first process.
+    Ok(Boot { id: boot_id()?, first_process: start_ticks(1).ok().flatten() })
 }
 
 /// Returns the id of the host's current boot.

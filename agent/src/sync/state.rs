@@ -1,6 +1,7 @@
 //! The state of config sync, as shown to this host's daemon and commands and to the other hosts.
 
 use super::SourceView;
+use crate::supervise::process;
 use rocketmq_agent_domain::{
     language::Text,
     register::{
@@ -10,13 +11,15 @@ use rocketmq_agent_domain::{
             lines::{Difference, differences},
         },
     },
-    vocabulary::{self, HostName, Line},
+    vocabulary::{self, Boot, HostName, Line},
 };
 use serde::{Deserialize, Serialize};
-use std::time::Instant;
+use std::{sync::LazyLock, time::Instant};
 
 /// Largest number of differing lines to show.
 const SHOWN: usize = 20;
+/// No agent outlives its boot.
+static BOOT: LazyLock<Option<Boot>> = LazyLock::new(|| process::boot().ok());
 
 /// The state of config sync after the last executed effect.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -55,6 +58,9 @@ pub struct HostState {
     /// Whether it fences masters that are new, or that hand their group over.
     #[serde(default)]
     pub fences: bool,
+    /// Its present boot. An older agent names none, and cannot read a drain that ends at the next one.
+    #[serde(default)]
+    pub boot: Option<Boot>,
 }
 
 impl View {
@@ -100,6 +106,7 @@ impl View {
             remarks: self.remarks.iter().cloned().map(Line::from).collect(),
             timelines: true,
             fences: true,
+            boot: BOOT.clone(),
         }
     }
 }

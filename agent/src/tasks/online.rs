@@ -146,6 +146,7 @@ impl Task {
             let services = services.borrow().clone();
             self.known.retain(|name, known| services.get(name).is_some_and(|service| service.pid == known.pid));
             if !goal.waits {
+                drained::note_all(&goal.desired);
                 self.look(&goal, &services).await;
             }
         }
@@ -214,7 +215,10 @@ impl Task {
                 // 1 to 5 are valid values.
                 let _ = change.set(OnlineKey::InSyncReplicas, &count.to_string());
             }
-            if let Some(permission) = drained::permission(desired, instance, config) {
+            if drained::is_noted(instance)
+                && let Ok(now) = broker.config().await
+                && let Some(permission) = drained::permission(desired, instance, &now)
+            {
                 // Both values are valid.
                 let _ = change.set(OnlineKey::BrokerPermission, &permission);
             }

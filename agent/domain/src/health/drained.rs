@@ -1,21 +1,35 @@
-//! Reports the instances of a drained host: they run, but clients must not use them.
+//! Reports the instances of a drained host: they run, but clients must not use them. Decides when such a host is back.
 
 use super::{
-    finding::{DRAINED, GROUP_LEAVES, NEW_MASTER, READ_ONLY},
-    report::{InstanceReport, State},
+    facts::ServiceFacts,
+    finding::{DRAIN_OVERDUE, DRAINED, FENCE_PENDING, GROUP_LEAVES, NEW_MASTER, READ_ONLY},
+    report::{HostReport, InstanceReport, State},
 };
-use crate::{desired::Instance, placement::drained::Drained, vocabulary::Timestamp};
+use crate::{
+    desired::Instance,
+    placement::{Placement, drained::Drained},
+    vocabulary::{HostName, Role, Timestamp},
+};
 use std::fmt::Display;
 
 /// Reports what an operator takes out of service: the host, or the instance's group.
 pub fn judge(
     drained: Option<&Drained>,
     instance: &Instance,
-    in_words: impl Fn(Timestamp) -> String,
+    facts: Option<&ServiceFacts>,
+    (now, in_words): (Timestamp, impl Fn(Timestamp) -> String),
     report: &mut InstanceReport,
 ) {
     if let Some(drained) = drained {
-        tell(drained, in_words, report);
+        let until = drained.until.map(in_words);
+        tell(drained, until.as_ref(), report);
+        let overdue = until.filter(|_| drained.until < Some(now));
+        report.warnings.extend(overdue.map(|until| DRAIN_OVERDUE.with(&[("until", &until)])));
+        if let Some(ServiceFacts::Broker(facts)) = facts.filter(|_| report.role == Role::Master && report.answers)
+            && facts.permission != Some(4)
+        {
+            report.warnings.push(FENCE_PENDING.with(&[]));
+        }
     }
     if instance.broker.as_ref().is_some_and(|broker| broker.is_retiring) {
         leaves(report);
@@ -23,11 +37,10 @@ pub fn judge(
 }
 
 /// Reports the drain itself instead of its effects.
-fn tell(drained: &Drained, in_words: impl Fn(Timestamp) -> String, report: &mut InstanceReport) {
+fn tell(drained: &Drained, until: Option<&String>, report: &mut InstanceReport) {
     report.reasons.retain(|cause| !READ_ONLY.is(cause));
     let why = Some(&drained.why as &dyn Display).filter(|_| !drained.why.is_empty());
-    let until = drained.until.map(in_words);
-    report.reasons.push(DRAINED.with_known(&[("why", why), ("until", until.as_ref().map(|until| until as _))]));
+    report.reasons.push(DRAINED.with_known(&[("why", why), ("until", until.map(|until| until as _))]));
     if report.state == State::Ready {
         report.state = State::NotReady;
     }
@@ -53,4 +66,23 @@ pub fn is_new(instance: &Instance, report: &mut InstanceReport) {
 /// Returns whether the agent's own fence is the only thing that keeps an instance from serving.
 pub fn could_serve(report: &InstanceReport) -> bool {
     report.answers && report.reasons.iter().all(|cause| DRAINED.is(cause) || NEW_MASTER.is(cause))
+}
+
+/// Returns an instance of a drained host that could not serve yet; `None` if the drain may end.
+pub fn late<'r>(placement: &Placement, report: &'r HostReport) -> Option<&'r InstanceReport> {
+    // A group is never whole while another drained host has a member. Two such hosts would wait for each other.
+    let is_away = |other: &HostName| *other != report.host && placement.drained.contains_key(other);
+    report.instances.iter().find(|it| {
+        let mut members = placement.brokers.iter().filter(|seat| seat.group.as_str() == it.instance.as_str());
+        !(could_serve(it) || it.answers && members.any(|seat| is_away(&seat.host)))
+    })
+}
+
+/// Returns whether a drain ends by itself: the host has booted since, and all its instances could serve.
+pub fn has_returned(placement: &Placement, report: &HostReport) -> bool {
+    let then = placement.drained.get(&report.host).and_then(|drained| drained.boot.as_ref());
+    let boots = then.zip(report.config.boot.as_ref());
+    boots.is_some_and(|(then, now)| now.is_after(&then.id, then.first_process.unwrap_or_default()))
+        && report.blocked.is_empty()
+        && report.instances.iter().all(could_serve)
 }

@@ -9,7 +9,7 @@ use crate::{
     plan::Blocked,
     register::document::Change,
     topology::Mode,
-    vocabulary::{Cause, HostName, InstanceName, Line, Role, Timestamp, Version},
+    vocabulary::{Boot, Cause, HostName, InstanceName, Line, Role, Timestamp, Version},
 };
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
@@ -197,6 +197,8 @@ pub struct ConfigReport {
     /// Its agent fences masters that are new, or that hand their group over.
     #[serde(default)]
     pub fences: bool,
+    /// The present boot of the host. An older agent names none, and cannot read a drain that ends at the next one.
+    pub boot: Option<Boot>,
     /// This host has webhooks that get a message when the state of the cluster changes.
     #[serde(default)]
     pub notifies: bool,

@@ -12,6 +12,7 @@ use crate::{
 use std::{collections::BTreeMap, time::Duration};
 
 mod addresses;
+mod drains;
 mod replication;
 
 const FILE: &str = r#"

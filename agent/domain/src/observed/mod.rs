@@ -2,7 +2,6 @@
 
 pub mod adoption;
 pub mod backoff;
-pub mod boot;
 pub mod ended;
 pub mod finding;
 pub mod process;

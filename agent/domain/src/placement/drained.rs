@@ -2,18 +2,22 @@
 //! host's masters accept no sends and no master waits for the host's slaves. No broker moves.
 
 use super::{MASTER_ID, Placement};
-use crate::vocabulary::{BrokerName, HostName, Timestamp};
+use crate::vocabulary::{Boot, BrokerName, HostName, Timestamp};
 use serde::{Deserialize, Serialize};
 
 /// Why a host is drained, and for how long.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Drained {
     /// The operator's reason.
     pub why: String,
-    /// When the host should be back. Nothing happens if it is not.
+    /// When the host should be back. After that, the drain is only reported as overdue.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub until: Option<Timestamp>,
+    /// The boot in which the host was drained. The drain ends when the host is in sync in a later one. `None`: only an
+    /// operator ends it.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub boot: Option<Boot>,
 }
 
 /// Why a host cannot be drained or undrained.
@@ -85,7 +89,7 @@ mod tests {
         let topology = read(&text).unwrap();
         let first = place(&topology, None).unwrap();
         let [vm1, vm2] = ["vm1", "vm2"].map(|name| name.parse::<HostName>().unwrap());
-        let drained = Drained { why: "more memory".to_owned(), until: None };
+        let drained = Drained { why: "more memory".to_owned(), ..Drained::default() };
         let next = first.drain(&vm2, drained.clone(), false).unwrap();
         assert_eq!(place(&topology, Some(&next)).unwrap(), next);
         assert_eq!(next.drain(&vm1, drained.clone(), true).unwrap().drained.len(), 2);

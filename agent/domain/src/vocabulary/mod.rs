@@ -1,6 +1,7 @@
 //! Types that all other modules use: names, sizes, roles, causes, facts. Nothing here knows a cluster file or a host.
 
 mod address;
+mod boot;
 mod cause;
 mod chain;
 mod duration;
@@ -17,6 +18,7 @@ mod size;
 mod timestamp;
 
 pub use address::{Address, AddressError, Addresses, DnsName, Endpoint, EndpointError};
+pub use boot::Boot;
 pub use cause::{Cause, cause};
 pub use chain::{chain, with_innermost};
 pub use duration::{Span, SpanError};

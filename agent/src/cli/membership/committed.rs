@@ -67,6 +67,12 @@ fn given_up(lost: &HostName, document: &Document) -> Text {
     }
 }
 
+/// Returns the document in force.
+pub(super) async fn newest(client: &Client) -> anyhow::Result<Held> {
+    let held = client.documents().await?.pop();
+    held.context(text!("the hosts have not agreed on a first document yet", "各主机还没有就第一份文件达成一致"))
+}
+
 /// The committed cluster, and which of its hosts answer.
 pub struct Committed {
     /// This host.
@@ -84,11 +90,7 @@ impl Committed {
         if let Some(instead) = client.source().await?.and_then(|source| source.instead) {
             bail!(text!("nothing was changed: {instead}", "什么也没有改变：{instead}"));
         }
-        let held = client
-            .documents()
-            .await?
-            .pop()
-            .context(text!("the hosts have not agreed on a first document yet", "各主机还没有就第一份文件达成一致"))?;
+        let held = newest(&client).await?;
         let ClusterConfig { seen_from: me, hosts: asked } = client.status().await?;
         all_can_read(&asked)?;
         let silent = asked.iter().filter(|it| it.state.is_none()).map(|it| it.host.clone()).collect();
@@ -296,12 +298,7 @@ impl Committed {
     pub async fn send(&mut self, apply: Apply, lost: Option<HostName>) -> anyhow::Result<()> {
         let absent = &apply.voters.later | &lost.into_iter().collect();
         apply::send(&self.client, &apply, &absent).await?;
-        self.held = self
-            .client
-            .documents()
-            .await?
-            .pop()
-            .context(text!("this host holds no document any more", "这台主机不再持有任何文档"))?;
+        self.held = newest(&self.client).await?;
         Ok(())
     }
 

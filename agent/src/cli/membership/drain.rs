@@ -1,6 +1,9 @@
 //! `host drain` and `host undrain`: let a host be switched off for a while without any client noticing.
 
-use super::{Drain, Planned, committed::Committed};
+use super::{
+    Drain, Planned,
+    committed::{Committed, newest},
+};
 use crate::{
     cli::{
         exit_code,
@@ -15,16 +18,20 @@ use rocketmq_agent_domain::{
     cluster_file::choices::SyncPolicy,
     health::{
         cluster::ClusterReport,
-        drained::could_serve,
+        drained::late,
+        finding::{DRAINED, FENCE_PENDING},
         report::{HostView, InstanceReport},
     },
     language::Text,
-    operations::membership::Operation,
-    placement::{MASTER_ID, drained::Drained},
+    operations::membership::{Operation, OperationError},
+    placement::{
+        MASTER_ID,
+        drained::{Drained, NotDrained},
+    },
     register::document::Document,
-    rollout::{PUTS, ROUTES_AGE, STILL},
+    rollout::{PUTS, ROUTES_AGE, STILL, WITH_BACKLOG},
     topology::Topology,
-    vocabulary::{BrokerName, HostName, Span},
+    vocabulary::{Boot, BrokerName, HostName, Span},
 };
 use std::{
     collections::BTreeMap,
@@ -40,11 +47,22 @@ const PATIENCE: Duration = Duration::from_secs(300);
 impl Committed {
     /// Sends clients elsewhere, and says when the host can be switched off.
     pub async fn drain(mut self, drain: Drain) -> anyhow::Result<ExitCode> {
-        let Drain { host, duration, accept_outage, force, how } = drain;
+        let Drain { host, duration, accept_outage, force, keep, how } = drain;
         let (document, topology) = (self.held.document().clone(), self.topology()?);
         let until = duration.map(|Span(duration)| clock::now() + duration);
-        let operation =
-            Operation::Drain { host: host.clone(), drained: Drained { why: how.message.clone(), until }, force };
+        let boot = self.boot(&host).await?.filter(|_| !keep);
+        let end = match boot {
+            Some(_) => text!(
+                "{host} serves again by itself when it has booted and is in sync. If you boot it more than once, use --keep. Older agents cannot read such a drain",
+                "{host} 重新启动并同步之后会自动恢复服务。如果要启动不止一次，请用 --keep。较旧的 agent 读不懂这样的维护"
+            ),
+            None => text!(
+                "{host} stays drained until you run `rocketmq-agent host undrain {host}`",
+                "在你运行 `rocketmq-agent host undrain {host}` 之前，{host} 保持维护状态"
+            ),
+        };
+        let drained = Drained { why: how.message.clone(), until, boot };
+        let operation = Operation::Drain { host: host.clone(), drained, force };
         operation.carried_out(document.text(), &topology, document.placement())?;
         let is_whole = document.placement().drained.contains_key(&host) || self.others_are_ready(&host).await?;
         let is_outage = effects(&document, &topology, &host)? | hides_a_group(&document, &host)?;
@@ -55,6 +73,7 @@ impl Committed {
             ));
             return Ok(exit_code::code(exit_code::FAILED));
         }
+        say(end)?;
         if let Some(code) = how.ends_here()? {
             return Ok(code);
         }
@@ -73,36 +92,56 @@ impl Committed {
                 ))?,
             }
         }
-        say(text!(
-            "{host} can be switched off. When it is back: `rocketmq-agent host undrain {host}`",
-            "{host} 可以关闭了。它回来之后：`rocketmq-agent host undrain {host}`"
-        ))?;
+        say(text!("{host} can be switched off", "{host} 可以关闭了"))?;
         Ok(exit_code::code(exit_code::OK))
     }
 
-    /// Gives a host its clients back, once it has all messages.
+    /// Returns the present boot of a host; `None` unless every agent answers and can read a drain that names one.
+    async fn boot(&self, host: &HostName) -> anyhow::Result<Option<Boot>> {
+        let hosts = self.client.status().await?.hosts.into_iter();
+        let boots: Option<BTreeMap<_, _>> = hosts.map(|it| Some((it.host, it.state?.boot?))).collect();
+        Ok(boots.and_then(|mut boots| boots.remove(host)))
+    }
+
+    /// Returns whether the newest document drains a host. An agent that restarts knows of no change.
+    async fn is_drained(&mut self, host: &HostName) -> bool {
+        if let Ok(held) = newest(&self.client).await {
+            self.held = held;
+        }
+        self.held.document().placement().drained.contains_key(host)
+    }
+
+    /// Gives a host its clients back, once it has all messages. The host's own agent may be faster.
     pub async fn undrain(mut self, host: HostName, how: Planned) -> anyhow::Result<ExitCode> {
-        let (operation, document) = (Operation::Undrain { host: host.clone() }, self.held.document().clone());
-        operation.carried_out(document.text(), &self.topology()?, document.placement())?;
+        self.topology()?.host(&host).ok_or_else(|| OperationError::UnknownHost(host.clone()))?;
+        if !self.is_drained(&host).await {
+            say(NotDrained::Serves(host))?;
+            return Ok(exit_code::code(exit_code::OK));
+        }
         if let Some(code) = how.ends_here()? {
             return Ok(code);
         }
-        say(text!("{host} is waited for until it has all messages", "等待 {host} 拥有全部消息"))?;
-        // A group is never whole while another drained host has a member. Two such hosts would wait for each other.
-        let placement = document.placement();
-        let is_away = |other: &HostName| *other != host && placement.drained.contains_key(other);
-        let is_back = |it: &InstanceReport| {
-            let mut members = placement.brokers.iter().filter(|seat| seat.group.as_str() == it.instance.as_str());
-            could_serve(it) || it.answers && members.any(|seat| is_away(&seat.host))
-        };
+        say(text!("waiting until {host} has all messages", "等待 {host} 拥有全部消息"))?;
+        self.until_back(&host).await?;
+        if self.is_drained(&host).await
+            && let Err(error) = self.commit(Operation::Undrain { host: host.clone() }, None, &how.message).await
+            && self.is_drained(&host).await
+        {
+            return Err(error);
+        }
+        say(text!("{host} serves again", "{host} 重新提供服务"))?;
+        Ok(exit_code::code(exit_code::OK))
+    }
+
+    /// Waits until all instances of a drained host could serve.
+    async fn until_back(&self, host: &HostName) -> anyhow::Result<()> {
         let began = Instant::now();
         loop {
             let report = status::of_agent(self.agent).await.ok();
             let hosts = report.iter().flat_map(|report| &report.hosts).filter(|view| view.unknown_since.is_none());
-            let own = hosts.filter(|view| view.host == host).find_map(|view| view.report.as_ref());
-            let late = own.map(|report| report.instances.iter().find(|it| !is_back(it)));
-            match late {
-                Some(None) => break,
+            let own = hosts.filter(|view| view.host == *host).find_map(|view| view.report.as_ref());
+            match own.map(|report| late(self.held.document().placement(), report)) {
+                Some(None) => return Ok(()),
                 Some(Some(it)) if began.elapsed() > PATIENCE => {
                     let why = it.reasons.first().map(|cause| cause.what.to_string()).unwrap_or_default();
                     bail!(text!(
@@ -117,9 +156,6 @@ impl Committed {
                 _ => sleep(BETWEEN).await,
             }
         }
-        self.commit(operation, None, &how.message).await?;
-        say(text!("{host} serves again", "{host} 重新提供服务"))?;
-        Ok(exit_code::code(exit_code::OK))
     }
 
     /// Returns whether the hosts that will take the clients are ready.
@@ -161,27 +197,36 @@ impl Committed {
     }
 
     /// Waits until no client writes to the host's masters any more, and no master waits for its slaves.
-    pub async fn until_drained(&self, topology: &Topology, host: &HostName) -> anyhow::Result<()> {
+    pub async fn until_drained(&mut self, topology: &Topology, host: &HostName) -> anyhow::Result<()> {
         say(text!("clients look for another way once in 30 s", "客户端每 30 秒查找一次新的路由"))?;
         let is_told = topology.needs_every_slave() && topology.version.is_5() && topology.sync == SyncPolicy::Available;
-        let placement = self.held.document().placement();
-        let masters: Vec<_> = placement.masters_on(host).collect();
+        let placement = self.held.document().placement().clone();
+        // A silent host cannot show its fence.
+        let masters: Vec<_> = placement.masters_on(host).filter(|_| self.answers(host)).collect();
         let slaves: Vec<_> = placement
             .slaves_on(host)
             .filter(|(_, master)| is_told && !placement.drained.contains_key(*master))
             .collect();
-        let (began, mut puts) = (Instant::now(), BTreeMap::new());
+        let (began, mut fenced, mut puts) = (Instant::now(), Instant::now(), BTreeMap::new());
         loop {
             sleep(BETWEEN).await;
+            if !self.is_drained(host).await {
+                bail!(text!(
+                    "{host} is no longer drained, so do not switch it off. `rocketmq-agent history` says who ended the drain",
+                    "{host} 已不在维护中，请不要关闭它。`rocketmq-agent history` 显示是谁结束了维护"
+                ));
+            }
             let Ok(report) = status::of_agent(self.agent).await else { continue };
+            if !masters.iter().all(|group| status::instance_of(&report, group, host).is_some_and(is_fenced)) {
+                fenced = Instant::now();
+            }
             let alone = |(group, master): &(&BrokerName, &HostName)| {
                 status::instance_of(&report, group, master).is_some_and(|it| it.sync_lowered == Some(true))
             };
-            let mut is_drained = began.elapsed() >= ROUTES_AGE && slaves.iter().all(alone);
+            let mut is_drained = fenced.elapsed() >= ROUTES_AGE && slaves.iter().all(alone);
             for group in &masters {
-                // A master with a backlog may never stand still. Its clients get time for two new routes instead.
                 is_drained &= is_still(&mut puts, &report, group, host)
-                    || began.elapsed() >= 2 * ROUTES_AGE && matches!(self.backlog(topology, group).await, Ok(Some(_)));
+                    || fenced.elapsed() >= WITH_BACKLOG && matches!(self.backlog(topology, group).await, Ok(Some(_)));
             }
             if is_drained {
                 return Ok(());
@@ -256,6 +301,11 @@ fn hides_a_group(document: &Document, host: &HostName) -> anyhow::Result<bool> {
         }
     }
     Ok(hides)
+}
+
+/// Returns whether a master has left the routes because its host is drained.
+fn is_fenced(master: &InstanceReport) -> bool {
+    master.reasons.iter().any(|it| DRAINED.is(it)) && !master.warnings.iter().any(|it| FENCE_PENDING.is(it))
 }
 
 /// Returns whether a master has received no message for a while.

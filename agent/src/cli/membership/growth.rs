@@ -105,7 +105,7 @@ impl Committed {
             ));
         }
         // Masters stop waiting for the slaves of this host before those stop.
-        let drained = Drained { why: how.message.clone(), until: None };
+        let drained = Drained { why: how.message.clone(), ..Drained::default() };
         let drain = Operation::Drain { host: host.clone(), drained, force: false };
         drain.carried_out(self.held.document().text(), &topology, &placement)?;
         let mut promoted = Vec::new();

@@ -44,10 +44,18 @@ meanings! {
         "The commit logs of a master and its slave contain different messages at the same offset." => "主节点和从节点的 commit log 在两者的末尾之前就不同。",
         "Each has messages that the other lacks, although RocketMQ may call them in sync. Neither is ready." => "各自都有对方没有的消息，尽管 RocketMQ 可能说它们同步；两者都不就绪。",
         "To keep the master's messages, run `rocketmq-agent resync INSTANCE` on the slave's host. See docs/power-loss.md." => "要以主节点的内容继续，在从节点的主机上运行 `rocketmq-agent resync INSTANCE`；见 docs/power-loss.md。";
+    "drain-overdue":
+        "A host is drained for longer than `host drain --for` announced." => "主机的维护时间超过了 `host drain --for` 所说的时间。",
+        "Its masters accept no messages, and masters with a slave on it may acknowledge messages alone." => "它的主节点不接收消息；从节点在它上面的主节点可能独自确认消息。",
+        "`rocketmq-agent history` says who drained it. When the work is done, run `rocketmq-agent host undrain HOST`." => "`rocketmq-agent history` 显示是谁开始了维护。工作完成后运行 `rocketmq-agent host undrain HOST`。";
     "drained":
         "An operator has drained the host for maintenance (`host drain`)." => "有人在这台主机上工作，或即将关闭它（`host drain`）。",
         "Its masters accept no messages, and load balancers skip it. Its messages can be read as long as it runs." => "它的主节点不接收消息，负载均衡器也不用它。只要它在运行，它上面的消息就可以读取。",
-        "Run `rocketmq-agent host undrain HOST` when the work is done." => "工作完成后运行 `rocketmq-agent host undrain HOST`。";
+        "The drain ends when the host has booted and is in sync. Without a boot, or after `--keep`, run `rocketmq-agent host undrain HOST`." => "主机重新启动并同步之后，维护就会结束。如果没有重新启动，或用了 `--keep`，请运行 `rocketmq-agent host undrain HOST`。";
+    "fence-pending":
+        "The host is drained, and its master still has its write permission." => "主机已在维护中，而它的主节点仍有写权限。",
+        "Load balancers get 10 s to leave the host first. Clients still send to the master." => "负载均衡器先有 10 秒离开这台主机。客户端仍在向这个主节点发送。",
+        "Do not switch the host off yet. If this lasts, `journalctl -u rocketmq-agent` says why the broker rejects the change." => "先不要关闭主机。如果一直如此，`journalctl -u rocketmq-agent` 会说明 broker 为什么拒绝这个更改。";
     "group-leaves":
         "An operator removes the broker group from the cluster (`group remove`)." => "有人正在从集群中移除这个 broker 组（`group remove`）。",
         "Clients send nothing to it any more. Its messages can be read until its brokers stop." => "客户端不再向它发送。在它的 broker 停止之前，它的消息都可以读取。",

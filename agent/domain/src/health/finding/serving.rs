@@ -98,6 +98,14 @@ findings! {
         "`rocketmq-agent host undrain HOST` lets clients use it again"
         => "它的主机正在维护‹（{why}）›‹，到 {until} 为止›：客户端使用其他主机",
         "`rocketmq-agent host undrain HOST` 让客户端重新使用它";
+    FENCE_PENDING: "fence-pending",
+        "it still accepts messages: load balancers leave its host first", "wait: the agent fences it within seconds"
+        => "它仍在接收消息：负载均衡器先离开它的主机", "请等待：agent 会在几秒内去掉它的写权限";
+    DRAIN_OVERDUE: "drain-overdue",
+        "its host is still drained, and was due back at {until}",
+        "finish the work on the host, or run `rocketmq-agent host undrain HOST`"
+        => "它的主机仍在维护中，本应在 {until} 恢复",
+        "完成主机上的工作，或运行 `rocketmq-agent host undrain HOST`";
     GROUP_LEAVES: "group-leaves",
         "{group} is being removed: clients send to the other groups, and read what is left on this one",
         "`rocketmq-agent group remove {group}` finishes it, `group recommission {group}` keeps the group"
