@@ -76,23 +76,30 @@ fn until_nothing_moves(lab: &Lab) {
     until(LONG, "nothing moves", || !["vm1", "vm2"].into_iter().any(&moves));
 }
 
-/// No host installs a release without a broker jar. A release without the store jar stops one slave, until the previous
-/// release returns.
+/// No host installs a release without a broker jar. Without the other jars, one slave or one NameServer stops, until the
+/// previous release returns. With a canary, the NameServers go back too, although their stage was confirmed.
 pub fn a_release_that_does_not_run_brings_the_one_of_before_back(lab: &mut Lab) {
     lab.create_topic("Kept");
     let before = lab.pids();
     let sender = Sender::start_with_defaults(lab, "Kept", "broken", 50);
-    for (module, said) in
-        [("broker", "is not a RocketMQ distribution"), ("store", "broker-a on vm2 does not run with the new release")]
-    {
-        let broken = lab.dir.join(format!("without-{module}"));
-        let unzip = Command::new("unzip").arg("-q").arg(zip("5.5.1")).arg("-d").arg(&broken).status().unwrap();
-        assert!(unzip.success());
+    let (file, canary) = (|| run(lab, "vm1", &["config", "show"]).1, ["--canary", "broker-b", "--observe", "5s"]);
+    let first = file();
+    for (jar, how, said) in [
+        ("rocketmq-broker", &[][..], "is not a RocketMQ distribution"),
+        ("rocketmq-store", &[], "broker-a on vm2 does not run with the new release"),
+        ("commons-cli", &canary, "namesrv on vm1 does not run with the new release"),
+        ("rocketmq-store", &canary, "broker-b on vm1 does not run with the new release"),
+    ] {
+        let (broken, left_out) = (lab.dir.join(format!("without-{jar}")), format!("*/{jar}-*.jar"));
+        let unzip =
+            Command::new("unzip").arg("-qo").arg(zip("5.5.1")).args(["-x", &left_out, "-d"]).arg(&broken).status();
+        assert!(unzip.unwrap().success());
         let release = fs::read_dir(&broken).unwrap().next().unwrap().unwrap().path();
-        fs::remove_file(release.join(format!("lib/rocketmq-{module}-5.5.1.jar"))).unwrap();
-        let (ok, words) = run(lab, "vm1", &["upgrade", "5.5.1", "--source", release.to_str().unwrap(), "--yes"]);
-        assert!(!ok && words.contains(said), "{words}");
+        let upgrade = ["upgrade", "5.5.1", "--source", release.to_str().unwrap(), "--yes"];
+        let (ok, words) = run(lab, "vm1", &[&upgrade, how].concat());
+        assert!(!ok && words.contains(said) && words.contains("all hosts go back to the previous release"), "{words}");
         until_nothing_moves(lab);
+        assert_eq!(file(), first);
     }
     for (host, name) in [("vm1", "broker-a"), ("vm2", "broker-b")] {
         assert_eq!(lab.pid(host, name), before[&format!("{host}/{name}")], "no master was restarted");
@@ -118,22 +125,30 @@ pub fn a_release_that_one_group_has_tried_comes_to_all_and_stays(lab: &mut Lab) 
         let is_of = |host| lab.instance(host, name).is_ok_and(|it| it.version.as_deref() == Some(version));
         is_of("vm1") && is_of("vm2")
     };
+    let has_new_jars = |host| {
+        let pid = lab.instance(host, "namesrv").ok().and_then(|it| it.pid);
+        pid.and_then(|pid| fs::read_to_string(format!("/proc/{pid}/cmdline")).ok())
+            .is_some_and(|it| it.contains("5.5.1"))
+    };
     let agents = &lab.agents;
     let output = thread::scope(|scope| {
         let upgrade = scope.spawn(|| agents[0].run(&how));
+        until(LONG, "the NameServers run the new release, and no broker does", || {
+            has_new_jars("vm1") && has_new_jars("vm2") && run_by("broker-b", "V5_5_0") && run_by("broker-a", "V5_5_0")
+        });
         until(LONG, "one group runs the new release, and the other the old one", || {
             run_by("broker-b", "V5_5_1") && run_by("broker-a", "V5_5_0")
         });
         drop_one_request(&agents[0].config.with_file_name("control.sock"));
-        // A person ends the first trial early. The second one ends by itself.
+        // A person ends this trial early. The others end by themselves.
         assert!(agents[1].run(&["upgrade", "--commit"]).status.success());
         upgrade.join().unwrap()
     });
     let said = String::from_utf8_lossy(&output.stdout);
-    assert!(output.status.success() && said.matches("the new release stays").count() == 2, "{output:?}");
+    assert!(output.status.success() && said.matches("the new release stays").count() == 3, "{output:?}");
     assert!(run_by("broker-a", "V5_5_1") && run_by("broker-b", "V5_5_1"));
     let file = String::from_utf8(lab.agents[0].run(&["config", "show"]).stdout).unwrap();
-    assert!(!file.contains("[[group]]"), "{file}");
+    assert!(!file.contains("[[group]]") && file.matches("version = ").count() == 1, "{file}");
     lab.until_ready();
     lab.receive_all("Kept", "Stays", &sender.stop_all_acknowledged());
 }

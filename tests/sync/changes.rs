@@ -247,6 +247,12 @@ fn unconfirmed_changes_are_taken_back_even_when_their_host_is_gone() {
     let one = hosts.agent("vm1");
     works_from(&one, 5);
     until("its file is back too", || (hosts.read("vm1/cluster.toml") == hosts.file_with(72)).then_some(()));
+
+    // An upgrade in stages goes back past the stages that were confirmed.
+    tries("vm1", 96, "1h");
+    let said = hosts.run("vm1", &["rollback", "1", "--yes"]);
+    assert_eq!(said.status, Some(0), "{said:#?}");
+    until("the first file is back", || (hosts.read("vm3/cluster.toml") == hosts.file()).then_some(()));
 }
 
 #[test]

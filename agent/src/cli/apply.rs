@@ -280,6 +280,11 @@ pub(super) fn all_can_fence(hosts: &[HostConfig]) -> anyhow::Result<()> {
     all_can(hosts, |state| state.fences)
 }
 
+/// Does the same for `namesrv.version`. The agents that read it also name their boot.
+pub(super) fn all_can_stage(hosts: &[HostConfig]) -> anyhow::Result<()> {
+    all_can(hosts, |state| state.boot.is_some())
+}
+
 fn all_can(hosts: &[HostConfig], can: fn(&HostState) -> bool) -> anyhow::Result<()> {
     let is_older = |it: &&HostConfig| it.state.as_ref().is_some_and(|state| !can(state));
     match hosts.iter().find(is_older) {

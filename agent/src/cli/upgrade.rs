@@ -2,50 +2,45 @@
 //! until all instances have been ready for a while. If one does not start, or if the command is interrupted, the
 //! previous release comes back, unless it cannot read what the new one has stored.
 
+mod trial;
+
 use super::{
-    apply::{author, send, unwrapped},
+    apply::{all_can_stage, unwrapped},
     changes, exit_code,
     language::{complain, safe, say},
     membership::Committed,
     orders,
-    progress::{RollOut, instances},
+    progress::instances,
     question::asked,
     status,
 };
 use crate::{
     config::settings::Settings,
-    control::{Applied, Apply, Client, ControlError, Decide, Decision, Held},
+    control::{Decision, Held},
     rocketmq::downgrade,
-    sync::{Voters, proposal},
+    sync::proposal,
 };
 use anyhow::{Context, bail};
 use rocketmq_agent_domain::{
     cluster_file::{
         choices::Restart,
-        release::{NamedRelease, with_release, with_release_of_group},
+        release::{NamedRelease, with_release, with_release_of_group, with_release_of_namesrvs},
     },
-    health::{report::InstanceReport, verdict::Verdict},
-    language::Text,
-    plan::finding::INSTALL_FAILED,
+    health::verdict::Verdict,
     rollout,
     topology::Topology,
     vocabulary::{BrokerName, Span, Version},
 };
 use std::{
-    collections::BTreeSet,
     io::{self, Write},
-    net::SocketAddr,
     path::Path,
     process::ExitCode,
-    time::{Duration, Instant},
+    time::Duration,
 };
-use tokio::time::sleep;
+use trial::{Stage, UnderWay, Who};
 
-const BETWEEN: Duration = Duration::from_secs(2);
 /// The time limit for one instance and its turn, on a slow host.
 const EACH: Duration = Duration::from_secs(600);
-/// If the cluster is unhealthy for this long after the upgrade, the upgrade is the cause.
-const BLIP: Duration = Duration::from_secs(60);
 
 #[derive(Debug, clap::Args)]
 pub(super) struct Upgrade {
@@ -57,7 +52,7 @@ pub(super) struct Upgrade {
     source: Option<String>,
     #[arg(long, help = help!("The SHA-512 of the archive", "归档的 SHA-512"))]
     sha512: Option<String>,
-    #[arg(long, value_name = "GROUP", help = help!("Let this broker group try the release first, and the others get it when it was healthy", "先让这个 broker 组试用新版本，它正常之后其他的才升级"))]
+    #[arg(long, value_name = "GROUP", help = help!("Upgrade in stages, and observe each: NameServers and controllers, this broker group, the rest", "分阶段升级并观察每个阶段：NameServer 和 controller、这个 broker 组、其余的"))]
     canary: Option<BrokerName>,
     #[arg(long, value_name = "TIME", default_value = "10m", help = help!("How long the cluster must be healthy before the release is confirmed", "集群要正常多久，新版本才算确认"))]
     observe: Span,
@@ -67,19 +62,6 @@ pub(super) struct Upgrade {
     dry_run: bool,
     #[arg(long, help = help!("Skip the question", "不询问"))]
     yes: bool,
-}
-
-/// An upgrade in progress.
-struct UnderWay {
-    client: Client,
-    agent: SocketAddr,
-    /// The document before the upgrade.
-    before: Held,
-    message: String,
-    /// As brokers report it: `V5_5_1`.
-    version: String,
-    /// The cluster file that is on trial.
-    tried: String,
 }
 
 impl Upgrade {
@@ -93,16 +75,15 @@ impl Upgrade {
         let text = with_release(before.document().text(), &release)?;
         let next = proposal::cluster(&before, Path::new("cluster.toml"), text.clone()).map_err(unwrapped)?;
         can_roll_out(&before, &next.topology).await?;
-        let canary = match &self.canary {
-            Some(group) => Some((group, of_group(&before, group, &release)?)),
-            None => None,
-        };
-        if let Some((group, (_, shown))) = &canary {
-            write!(io::stdout(), "{}", safe(shown))?;
-            say(text!(
-                "when {group} was healthy with it for that time, the others follow:",
-                "{group} 用它正常运行这么久之后，其他的跟上："
-            ))?;
+        let mut stages = Vec::new();
+        if let Some(group) = &self.canary {
+            all_can_stage(&client.status().await?.hosts)?;
+            stages = first_stages(&before, group, &release)?;
+        }
+        stages.push(Stage { text, who: Who::All });
+        for (number, stage) in (1..).zip(&stages).filter(|_| stages.len() > 1) {
+            proposal::cluster(&before, Path::new("cluster.toml"), stage.text.clone()).map_err(unwrapped)?;
+            say(text!("stage {number}: {}", "第 {number} 阶段：{}", stage.who.in_words()))?;
         }
         let shown = changes::between(before.document(), &next)?;
         write!(io::stdout(), "{}", safe(&shown))?;
@@ -115,8 +96,8 @@ impl Upgrade {
         ))?;
         let minutes = within.as_secs() / 60;
         say(text!(
-            "the same happens after {minutes} minutes if this command is interrupted",
-            "如果这个命令被中断，{minutes} 分钟后也会这样"
+            "if this command is interrupted, the change that is on trial is reverted after {minutes} minutes",
+            "如果这个命令被中断，正在试用的更改会在 {minutes} 分钟后撤回"
         ))?;
         if self.dry_run {
             return Ok(exit_code::code(exit_code::CHANGES_PENDING));
@@ -127,16 +108,13 @@ impl Upgrade {
         }
         let message = self.message.unwrap_or_else(|| format!("RocketMQ {version}"));
         let version = format!("V{}", version.to_string().replace('.', "_"));
-        let mut upgrade = UnderWay { client, agent, before, message, version, tried: String::new() };
-        if let Some((group, (text, _))) = canary
-            && let Some(why) = upgrade.tried(text, Some(group), within, observed).await?
-        {
-            return upgrade.go_back(&why).await;
+        let upgrade = UnderWay { client, agent, before, message, version, within, observed };
+        for stage in &stages {
+            if let Some(why) = upgrade.tried(stage).await? {
+                return upgrade.go_back(stage, &why).await;
+            }
         }
-        match upgrade.tried(text, None, within, observed).await? {
-            None => Ok(exit_code::code(exit_code::OK)),
-            Some(why) => upgrade.go_back(&why).await,
-        }
+        Ok(exit_code::code(exit_code::OK))
     }
 }
 
@@ -167,148 +145,21 @@ async fn can_roll_out(before: &Held, next: &Topology) -> anyhow::Result<()> {
     }
 }
 
-/// Returns the cluster file in which one group runs the release, and what that changes.
-fn of_group(before: &Held, group: &BrokerName, release: &NamedRelease) -> anyhow::Result<(String, String)> {
-    if before.document().placement().members(group).next().is_none() {
+/// Returns the stages before the last one: the NameServers, then the canary group. Those of an interrupted command are
+/// left out.
+fn first_stages(before: &Held, group: &BrokerName, release: &NamedRelease) -> anyhow::Result<Vec<Stage>> {
+    let (document, unreadable) = (before.document(), || text!("the cluster file cannot be read", "集群文件读不了"));
+    let (placement, mut stages) = (document.placement(), Vec::new());
+    if placement.members(group).next().is_none() {
         bail!(text!("there is no broker group {group}", "没有 broker 组 {group}"));
     }
-    let text = with_release_of_group(before.document().text(), group, release);
-    let text = text.context(text!("the cluster file cannot be read", "集群文件读不了"))?;
-    let next = proposal::cluster(before, Path::new("cluster.toml"), text.clone()).map_err(unwrapped)?;
-    Ok((text, changes::between(before.document(), &next)?))
-}
-
-impl UnderWay {
-    async fn commit(&self, text: String, held: Held, within: Option<Duration>) -> anyhow::Result<()> {
-        let apply = Apply {
-            base: Some(held.mark().hash),
-            text,
-            author: author(),
-            message: self.message.clone(),
-            voters: Voters::default(),
-            confirm_within: within.map(|within| u64::try_from(within.as_millis()).unwrap_or(u64::MAX)),
-            operation: None,
-        };
-        send(&self.client, &apply, &BTreeSet::new()).await
+    let mut text = document.text().to_owned();
+    if !placement.namesrvs.is_empty() || !placement.controllers.is_empty() {
+        text = with_release_of_namesrvs(&text, release).with_context(unreadable)?;
+        stages.push(Stage { text: text.clone(), who: Who::Namesrvs });
     }
-
-    /// Commits a file on trial, and keeps it if the brokers of the group, or all of them, run well with the release.
-    /// Otherwise returns why they do not.
-    async fn tried(
-        &mut self,
-        text: String,
-        group: Option<&BrokerName>,
-        within: Duration,
-        observed: Duration,
-    ) -> anyhow::Result<Option<Text>> {
-        self.tried.clone_from(&text);
-        self.commit(text, self.held().await?, Some(within)).await?;
-        let failed = self.watch(group, observed).await?;
-        if failed.is_none() {
-            self.confirm().await?;
-        }
-        Ok(failed)
-    }
-
-    /// Returns the document that is in force now. Waits for an agent that restarts.
-    async fn held(&self) -> anyhow::Result<Held> {
-        let began = Instant::now();
-        let held = loop {
-            match self.client.documents().await {
-                Err(ControlError::Connect { .. } | ControlError::Broken(_)) if began.elapsed() < BLIP => {
-                    sleep(BETWEEN).await
-                }
-                answer => break answer?.pop(),
-            }
-        };
-        held.context(text!("this host holds no document any more", "这台主机不再持有任何文档"))
-    }
-
-    /// Waits until the brokers of the group, or all of them, run the release and the cluster has been healthy for that
-    /// time. Otherwise returns why the release fails.
-    async fn watch(&self, group: Option<&BrokerName>, observed: Duration) -> anyhow::Result<Option<Text>> {
-        let mut rollout = RollOut::new(text!("the new release", "新版本"));
-        let (mut well_since, mut ill_since) = (None, None);
-        loop {
-            sleep(BETWEEN).await;
-            // An agent that is switching to another file has nothing to show.
-            let Ok(report) = status::of_agent(self.agent).await else { continue };
-            let reports = report.hosts.iter().filter_map(|view| view.report.as_ref());
-            if let Some(blocked) = reports.flat_map(|it| &it.blocked).find(|it| INSTALL_FAILED.is(&it.cause)) {
-                return Ok(Some(blocked.cause.what.clone().into()));
-            }
-            let has_it = |it: &InstanceReport| {
-                let is_tried = it.role.is_broker() && group.is_none_or(|group| it.instance.as_str() == group.as_str());
-                !is_tried || it.version.as_deref() == Some(self.version.as_str())
-            };
-            let is_done = match rollout.show(&report, has_it)? {
-                Ok(is_done) => is_done,
-                Err(why) => return Ok(Some(why)),
-            };
-            let is_well = is_done && report.verdict == Verdict::Ok;
-            match (is_well, well_since) {
-                (true, None) => {
-                    let who = group.map_or_else(|| text!("all instances", "全部实例"), Text::of);
-                    rollout.bar.say(text!(
-                        "{who}: with the new release; it stays if the cluster is healthy for {} s",
-                        "{who}：已用新版本运行；如果 {} 秒内一切正常，它就会保留",
-                        observed.as_secs()
-                    ))?;
-                    well_since = Some(Instant::now());
-                }
-                (true, Some(since)) if since.elapsed() >= observed || !self.is_on_trial().await? => return Ok(None),
-                (true, _) => ill_since = None,
-                (false, Some(_)) => {
-                    if ill_since.get_or_insert_with(Instant::now).elapsed() > BLIP {
-                        let ill = instances(&report).find(|(_, it)| !it.is_ready());
-                        let who = ill.map_or_else(
-                            || text!("a host", "有主机"),
-                            |(host, it)| text!("{} on {host}", "{host} 上的 {}", it.instance),
-                        );
-                        return Ok(Some(text!("{who} is no longer healthy", "{who} 不再正常")));
-                    }
-                }
-                (false, None) => {}
-            }
-        }
-    }
-
-    /// Returns whether the release is still on trial, and false if somebody has confirmed it. Fails if somebody has
-    /// committed another file: this command must not undo that.
-    async fn is_on_trial(&self) -> anyhow::Result<bool> {
-        let held = self.held().await?;
-        if held.document().text() != self.tried {
-            bail!(text!(
-                "the cluster file was changed during the upgrade: `rocketmq-agent history` says by whom",
-                "集群文件在升级期间被更改了：`rocketmq-agent history` 显示是谁"
-            ));
-        }
-        Ok(held.document().trial().is_some())
-    }
-
-    async fn confirm(&self) -> anyhow::Result<()> {
-        let confirm = Decide { decision: Decision::Confirm, author: author(), message: self.message.clone() };
-        if self.is_on_trial().await?
-            && let Applied::Refused { why } | Applied::Unknown { why } = self.client.decide(&confirm).await?
-        {
-            bail!("{why}");
-        }
-        Ok(say(text!("the new release stays", "新版本保留"))?)
-    }
-
-    async fn go_back(&self, why: &Text) -> anyhow::Result<ExitCode> {
-        complain(why);
-        let obstacles = match self.before.document().topology() {
-            Ok(before) => downgrade::obstacles(self.held().await?.document(), &before).await,
-            Err(_) => Vec::new(),
-        };
-        if !self.is_on_trial().await? || !obstacles.is_empty() {
-            obstacles.iter().for_each(complain);
-            self.confirm().await?;
-            return Ok(exit_code::code(exit_code::FAILED));
-        }
-        self.commit(self.before.document().text().to_owned(), self.held().await?, None).await?;
-        complain(text!("all hosts go back to the previous release", "恢复之前的版本"));
-        Ok(exit_code::code(exit_code::FAILED))
-    }
+    let text = with_release_of_group(&text, group, release).with_context(unreadable)?;
+    stages.push(Stage { text, who: Who::Group(group.clone()) });
+    stages.retain(|stage| stage.text != document.text());
+    Ok(stages)
 }

@@ -76,7 +76,10 @@ pub fn changed(state_dir: &Path, handle: &Handle, apply: Apply) -> Result<Docume
     if let Some(trial) = held.document().trial() {
         let history = handle.history().map_err(|error| chain(&error))?;
         let before = history.iter().find(|entry| entry.mark().hash == trial.back_to);
-        if before.is_none_or(|before| before.document().text() != apply.text) {
+        // An upgrade in stages goes back past the stages that were confirmed.
+        let mut earlier = history.iter().filter(|entry| entry.mark().generation < held.mark().generation);
+        let goes_back = apply.confirm_within.is_none() && earlier.any(|entry| entry.document().text() == apply.text);
+        if !goes_back && before.is_none_or(|before| before.document().text() != apply.text) {
             let (now, before) = (held.mark().generation, before.map_or(0, |before| before.mark().generation));
             return Err(text!(
                 "generation {now} is not confirmed yet: run `rocketmq-agent confirm` or `rocketmq-agent rollback \

@@ -1,7 +1,7 @@
 //! Adds and removes hosts and groups in the text of a cluster file. Comments, order and blanks of everything else stay.
 
 use crate::vocabulary::{Address, BrokerName, HostName, Zone};
-use toml_edit::{ArrayOfTables, DocumentMut, Item, Table, value};
+use toml_edit::{ArrayOfTables, DocumentMut, Item, Table, TableLike, value};
 
 /// Adds a `[[host]]` behind the others. `None` if the file cannot be read.
 pub fn with_host(text: &str, host: &HostName, address: &Address, zone: Option<&Zone>) -> Option<String> {
@@ -98,11 +98,21 @@ pub(super) fn with_keys_of_group<'k>(
     Some(file.to_string())
 }
 
-/// Removes keys from every `[[group]]`. `None` if the file cannot be read, or if no group has any of them.
-pub(super) fn without_keys_of_groups(text: &str, keys: &[&str]) -> Option<String> {
+/// Sets keys in `[namesrv]`, which is added if there is none. `None` if the file cannot be read.
+pub(super) fn with_keys_of_namesrvs<'k>(text: &str, keys: impl Iterator<Item = (&'k str, String)>) -> Option<String> {
     let mut file: DocumentMut = text.parse().ok()?;
-    let groups = list(&mut file, "group")?.iter_mut();
-    let removed = groups.map(|table| keys.iter().filter(|key| table.remove(key).is_some()).count()).sum::<usize>();
+    let section = file.entry("namesrv").or_insert_with(toml_edit::table).as_table_like_mut()?;
+    keys.for_each(|(key, text)| drop(section.insert(key, value(text))));
+    Some(file.to_string())
+}
+
+/// Removes keys from `[namesrv]` and every `[[group]]`. `None` if the file cannot be read, or has none of them there.
+pub(super) fn without_own_keys(text: &str, keys: &[&str]) -> Option<String> {
+    let mut file: DocumentMut = text.parse().ok()?;
+    let mut removed = 0;
+    let mut remove = |table: &mut dyn TableLike| removed += keys.iter().filter_map(|key| table.remove(key)).count();
+    file.get_mut("namesrv").and_then(Item::as_table_like_mut).into_iter().for_each(&mut remove);
+    list(&mut file, "group").into_iter().flat_map(ArrayOfTables::iter_mut).for_each(|table| remove(table));
     (removed > 0).then(|| file.to_string())
 }
 

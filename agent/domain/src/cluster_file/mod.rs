@@ -91,6 +91,8 @@ pub struct ClusterFile {
     pub namesrv: NamesrvFile,
     /// `namesrv.hosts`.
     pub namesrv_hosts: Option<At<Vec<At<HostName>>>>,
+    /// `namesrv.version`, `source` and `sha512`.
+    pub namesrv_release: Option<ReleaseFile>,
     /// `namesrv.external`.
     pub external_namesrvs: Vec<SocketAddr>,
     /// `[controller]`, which has the same keys.
@@ -274,10 +276,16 @@ pub struct GroupFile {
     pub hosts: Option<At<Vec<At<HostName>>>>,
     /// The groups whose topics its master begins with.
     pub topics_from: Option<At<Vec<At<BrokerName>>>>,
-    /// The release that its brokers run, and where it comes from.
-    pub version: Option<At<Version>>,
-    pub source: Option<At<String>>,
-    pub sha512: Option<At<String>>,
+    /// The release that its brokers run.
+    pub release: Option<ReleaseFile>,
     /// Overrides for its brokers.
     pub broker: BrokerFile,
+}
+
+/// A release that `[namesrv]` or a `[[group]]` runs instead of the cluster's.
+#[derive(Debug)]
+pub struct ReleaseFile {
+    pub version: At<Version>,
+    pub source: Option<At<String>>,
+    pub sha512: Option<At<String>>,
 }

@@ -1,7 +1,8 @@
 //! Reads a cluster file section by section.
 
 use super::{
-    BrokerFile, ClusterFile, DirsFile, GroupFile, HostFile, JarFile, JvmFile, NamesrvFile, ProxyFile, acl, address,
+    BrokerFile, ClusterFile, DirsFile, GroupFile, HostFile, JarFile, JvmFile, NamesrvFile, ProxyFile, ReleaseFile, acl,
+    address,
     choices::Native,
     problem::Problems,
     reader::{At, Section, document},
@@ -78,6 +79,7 @@ pub fn parse<'a>(text: &'a str, known: &Addresses, problems: &RefCell<Problems<'
         sync_hosts: root.section("sync").and_then(|s| s.list("hosts", "bad-name")),
         admission: root.section("sync").and_then(|s| s.parsed("admission", "bad-choice")),
         namesrv_hosts: namesrv.as_ref().and_then(|s| s.list("hosts", "bad-name")),
+        namesrv_release: namesrv.as_ref().and_then(read_release),
         external_namesrvs: namesrv.as_ref().map(|s| address::read_external(s, known)).unwrap_or_default(),
         namesrv: namesrv.as_ref().map(read_namesrv).unwrap_or_default(),
         controller_hosts: controller.as_ref().and_then(|s| s.list("hosts", "bad-name")),
@@ -215,16 +217,20 @@ fn read_group(section: &Section<'_, '_>) -> GroupFile {
     if !section.has("name") {
         section.missing("name", text!("set it to the brokerName of the group", "写上这个组的 brokerName"));
     }
-    if !section.has("version") && (section.has("source") || section.has("sha512")) {
-        section.missing("version", text!("add the release that this is the source of", "写上这个来源是哪个版本的"));
-    }
     GroupFile {
         name: section.parsed("name", "bad-name"),
         topics_from: section.list("topics_from", "bad-name"),
         hosts: section.list("hosts", "bad-name"),
-        version: section.parsed("version", "bad-version"),
-        source: section.text("source"),
-        sha512: section.text("sha512"),
+        release: read_release(section),
         broker: read_broker(section),
     }
+}
+
+fn read_release(section: &Section<'_, '_>) -> Option<ReleaseFile> {
+    if !section.has("version") && (section.has("source") || section.has("sha512")) {
+        section.missing("version", text!("add the release that this is the source of", "写上这个来源是哪个版本的"));
+    }
+    let (version, source, sha512) =
+        (section.parsed("version", "bad-version"), section.text("source"), section.text("sha512"));
+    Some(ReleaseFile { version: version?, source, sha512 })
 }

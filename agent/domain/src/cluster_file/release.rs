@@ -4,6 +4,8 @@ use super::{edit, rename::edited};
 use crate::vocabulary::{BrokerName, Version};
 use toml::de::DeTable;
 
+const KEYS: [&str; 3] = ["version", "source", "sha512"];
+
 /// A release as the section `[rocketmq]` names it.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct NamedRelease {
@@ -29,14 +31,24 @@ pub enum NoRelease {
     OldChecksum,
 }
 
-/// Returns the file in which one group runs that release. `None` if the file cannot be read.
-pub fn with_release_of_group(text: &str, group: &BrokerName, release: &NamedRelease) -> Option<String> {
-    let version = release.version.to_string();
-    let keys = [("version", Some(&version)), ("source", release.source.as_ref()), ("sha512", release.sha512.as_ref())];
-    edit::with_keys_of_group(text, group, keys.into_iter().filter_map(|(key, value)| Some((key, value?.as_str()))))
+impl NamedRelease {
+    fn keys(&self) -> impl Iterator<Item = (&'static str, String)> {
+        let values = [Some(self.version.to_string()), self.source.clone(), self.sha512.clone()];
+        KEYS.into_iter().zip(values).filter_map(|(key, value)| Some((key, value?)))
+    }
 }
 
-/// Returns the file with that release. No group keeps a release of its own.
+/// Returns the file in which NameServers and controllers run that release. `None` if the file cannot be read.
+pub fn with_release_of_namesrvs(text: &str, release: &NamedRelease) -> Option<String> {
+    edit::with_keys_of_namesrvs(text, release.keys())
+}
+
+/// Returns the file in which one group runs that release. `None` if the file cannot be read.
+pub fn with_release_of_group(text: &str, group: &BrokerName, release: &NamedRelease) -> Option<String> {
+    edit::with_keys_of_group(text, group, release.keys())
+}
+
+/// Returns the file with that release. Neither the NameServers nor a group keep a release of their own.
 ///
 /// # Errors
 /// See [`NoRelease`].
@@ -64,7 +76,7 @@ pub fn with_release(text: &str, release: &NamedRelease) -> Result<String, NoRele
     }
     edits[0].1 += &more;
     let text = edited(text, edits);
-    Ok(edit::without_keys_of_groups(&text, &["version", "source", "sha512"]).unwrap_or(text))
+    Ok(edit::without_own_keys(&text, &KEYS).unwrap_or(text))
 }
 
 #[cfg(test)]
@@ -101,6 +113,22 @@ mod tests {
         let new = with_release_of_group(file, &"broker-b".parse().unwrap(), &release).unwrap();
         assert_eq!(new, format!("{file}\n[[group]]\nname = \"broker-b\"\nversion = \"5.5.1\"\n"));
         assert_eq!(with_release(&tried, &release).unwrap(), file.replace("5.5.0", "5.5.1"));
+    }
+
+    #[test]
+    fn namesrvs_try_a_release_however_their_section_is_written() {
+        let release = NamedRelease { version: Version::new(5, 5, 1), source: None, sha512: None };
+        for section in
+            ["", "[namesrv]\nport = 9870\n", "[namesrv.config]\nserverWorkerThreads = 4\n", "namesrv.port = 9870\n"]
+        {
+            let host = "[[host]]\nname = \"vm1\"\naddress = \"10.0.0.1\"\n";
+            let file = format!("{section}[cluster]\nmode = \"single\"\n[rocketmq]\nversion = \"5.5.0\"\n{host}");
+            let tried = with_release_of_namesrvs(&file, &release).unwrap();
+            let [tried, all] =
+                [&tried, &with_release(&tried, &release).unwrap()].map(|text| crate::topology::read(text).unwrap());
+            assert_eq!((tried.namesrv_version(), tried.version), (release.version, Version::new(5, 5, 0)));
+            assert_eq!((all.namesrv_release, all.version), (None, release.version));
+        }
     }
 
     #[test]

@@ -100,7 +100,11 @@ impl<'t> Site<'t> {
     }
 
     fn version(&self, part: &Part) -> Version {
-        part.broker.as_ref().map_or(self.topology.version, |broker| self.topology.version_of(&broker.group))
+        match (&part.broker, part.role) {
+            (Some(broker), _) => self.topology.version_of(&broker.group),
+            (None, Role::Namesrv | Role::Controller) => self.topology.namesrv_version(),
+            (None, _) => self.topology.version,
+        }
     }
 
     /// Returns the instance's configuration file first, then that of its logging.

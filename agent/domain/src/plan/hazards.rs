@@ -17,7 +17,8 @@ use std::collections::BTreeSet;
 pub fn between(before: (&Topology, &Placement), after: (&Topology, &Placement)) -> Vec<Text> {
     let (old, new) = (before.0, after.0);
     let of_groups = after.1.brokers.iter().map(|seat| (old.version_of(&seat.group), new.version_of(&seat.group)));
-    let steps: BTreeSet<(Version, Version)> = of_groups.chain([(old.version, new.version)]).collect();
+    let steps: BTreeSet<(Version, Version)> =
+        of_groups.chain([(old.version, new.version), (old.namesrv_version(), new.namesrv_version())]).collect();
     let said = |(from, to): (Version, Version)| {
         let lines = releases::on_the_way(from, to).into_iter();
         lines.map(move |line| text!("RocketMQ {from} to {to}: {line}", "RocketMQ {from} 到 {to}：{line}"))

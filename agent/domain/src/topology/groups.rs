@@ -94,8 +94,10 @@ pub(super) fn read_groups(
             text!("raise it, or remove it", "增大它，或去掉它"),
         );
     }
-    let releases: Vec<_> =
-        (0..).zip(&file.named_groups).map(|(at, it)| source::of_group(at, it, file, problems)).collect();
+    let releases: Vec<_> = (0..)
+        .zip(&file.named_groups)
+        .map(|(at, it)| source::of_section(&format!("group[{at}]"), it.release.as_ref()?, file, problems))
+        .collect();
     file.named_groups
         .iter()
         .zip(releases)

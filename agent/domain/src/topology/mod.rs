@@ -154,6 +154,8 @@ pub struct Topology {
     pub version: Version,
     /// The source of the release; needed to run it, not to render files.
     pub source: Option<ReleaseSource>,
+    /// The release of NameServers and controllers; `None` if they run that of the cluster.
+    pub namesrv_release: Option<Release>,
     /// Who may use the brokers; `None` without access control.
     pub acl: Option<Acl>,
     /// Programs that are not part of the release.
@@ -212,10 +214,16 @@ impl Topology {
         named.and_then(|named| named.release.as_ref()).map_or(self.version, |release| release.version)
     }
 
+    /// Returns the release that NameServers and controllers run.
+    pub fn namesrv_version(&self) -> Version {
+        self.namesrv_release.as_ref().map_or(self.version, |release| release.version)
+    }
+
     /// Returns every release that the file names, that of the cluster first.
     pub fn releases(&self) -> Vec<Release> {
         let mut all = vec![Release { version: self.version, source: self.source.clone() }];
-        for release in self.named_groups.iter().filter_map(|group| group.release.as_ref()) {
+        for release in self.named_groups.iter().filter_map(|group| group.release.as_ref()).chain(&self.namesrv_release)
+        {
             if !all.iter().any(|known| known.version == release.version) {
                 all.push(release.clone());
             }

@@ -69,6 +69,8 @@ fn read_topology(file: &ClusterFile, problems: &mut Problems<'_>) -> Option<Topo
     let sync_hosts = voters::read_config_hosts(file, &hosts, problems);
     let members = elected::read_members(file, mode, version, &hosts, problems);
     namesrvs::judge(file, mode, problems);
+    let namesrv_release =
+        file.namesrv_release.as_ref().and_then(|own| source::of_section("namesrv", own, file, problems));
     let named_groups = groups::read_groups(file, mode, members, &hosts, problems);
     let jars = services::read_jars(file, version, problems);
     settings::check_settings(file, version, problems);
@@ -84,6 +86,7 @@ fn read_topology(file: &ClusterFile, problems: &mut Problems<'_>) -> Option<Topo
         layout,
         version: version?,
         source,
+        namesrv_release,
         acl: acl::read_acl(file, version, problems),
         jars,
         hosts,

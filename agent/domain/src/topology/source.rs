@@ -1,7 +1,7 @@
 //! The rules for `rocketmq.source` and its checksum.
 
 use super::{Release, ReleaseSource, checks::judge_absolute};
-use crate::cluster_file::{At, ClusterFile, GroupFile, problem::Problems};
+use crate::cluster_file::{At, ClusterFile, ReleaseFile, problem::Problems};
 
 pub(super) fn read_source(file: &ClusterFile, problems: &mut Problems<'_>) -> Option<ReleaseSource> {
     judge_absolute(file.base_dir.as_ref(), "cluster.base_dir", problems);
@@ -13,15 +13,14 @@ pub(super) fn read_source(file: &ClusterFile, problems: &mut Problems<'_>) -> Op
     read("rocketmq", file.source.as_ref(), file.sha512.as_ref(), problems)
 }
 
-/// Returns the release of a group that has its own. Without a `source`, it is that of the cluster with the other number.
-pub(super) fn of_group(
-    index: usize,
-    group: &GroupFile,
+/// Returns the release of a section that has its own. Without a `source`, it is that of the cluster with the other number.
+pub(super) fn of_section(
+    section: &str,
+    own: &ReleaseFile,
     file: &ClusterFile,
     problems: &mut Problems<'_>,
 ) -> Option<Release> {
-    let section = format!("group[{index}]");
-    let (version, of_cluster) = (group.version.as_ref()?, file.version.as_ref()?.value);
+    let (version, of_cluster) = (&own.version, file.version.as_ref()?.value);
     if version.value.major != of_cluster.major {
         problems.add(
             version.at,
@@ -43,7 +42,7 @@ pub(super) fn of_group(
     let (old, new) = (of_cluster.to_string(), version.value.to_string());
     let derived = file.source.as_ref().filter(|source| source.value.contains(&old));
     let derived = derived.map(|source| At { value: source.value.replace(&old, &new), at: version.at });
-    if derived.is_none() && group.source.is_none() && file.source.is_some() {
+    if derived.is_none() && own.source.is_none() && file.source.is_some() {
         problems.add(
             version.at,
             "missing-key",
@@ -53,7 +52,7 @@ pub(super) fn of_group(
         );
         return None;
     }
-    let source = read(&section, group.source.as_ref().or(derived.as_ref()), group.sha512.as_ref(), problems);
+    let source = read(section, own.source.as_ref().or(derived.as_ref()), own.sha512.as_ref(), problems);
     Some(Release { version: version.value, source })
 }
 

@@ -22,7 +22,8 @@ fn outcome(text: &str) -> Result<String, String> {
 }
 
 /// Defaults that refer to the value of another key.
-const OTHER_KEYS: [&str; 5] = ["address", "rocketmq.java_home", "cluster.base_dir", "agent.port", "agent.sync_port"];
+const OTHER_KEYS: [&str; 6] =
+    ["address", "rocketmq.version", "rocketmq.java_home", "cluster.base_dir", "agent.port", "agent.sync_port"];
 
 fn literal(key: &Key) -> Option<&'static str> {
     let value = key.default.strip_prefix('`')?.strip_suffix('`')?;

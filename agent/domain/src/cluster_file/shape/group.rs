@@ -5,6 +5,10 @@ use super::broker::{
 };
 use super::{ENVIRONMENT, Key, Kind, PROCESS_LIMITS, key};
 
+pub(super) const OWN_SOURCE: Key =
+    key("source", Kind::Text, "`rocketmq.source` with the other number", "Where that release comes from.");
+pub(super) const OWN_SHA512: Key = key("sha512", Kind::Text, "none", "Checksum of its archive.");
+
 pub(super) const GROUP: &[Key] = &[
     key("name", Kind::Text, "required", "brokerName."),
     key(
@@ -25,8 +29,8 @@ pub(super) const GROUP: &[Key] = &[
         "`rocketmq.version`",
         "The release that this group's brokers run, to try it before the others get it. `rocketmq-agent upgrade --canary` sets it, and removes it afterwards.",
     ),
-    key("source", Kind::Text, "`rocketmq.source` with the other number", "Where that release comes from."),
-    key("sha512", Kind::Text, "none", "Checksum of its archive."),
+    OWN_SOURCE,
+    OWN_SHA512,
     OWN_HEAP,
     OWN_YOUNG,
     OWN_DIRECT_MEMORY,

@@ -178,8 +178,8 @@ meanings! {
     "unknown-version":
         "The agent does not know this RocketMQ release." => "agent 不认识的 RocketMQ 版本。";
     "unlike-release":
-        "A group has a release of another major version than the cluster." => "一个组的版本与集群的主版本不同。",
-        "The brokers of a group try a release for a while. 4.x and 5.x differ too much for that." => "组的 broker 只是暂时试用一个版本。4.x 与 5.x 差别太大，不适合这样做。",
+        "A group or the NameServers have a release of another major version than the cluster." => "一个组或 NameServer 的版本与集群的主版本不同。",
+        "They try a release for a while. 4.x and 5.x differ too much for that." => "它们只是暂时试用一个版本。4.x 与 5.x 差别太大，不适合这样做。",
         "Use a release with the same first number, or upgrade the whole cluster." => "用第一个数字相同的版本，或升级整个集群。";
     "unusable-address":
         "No host can have this address, such as 0.0.0.0." => "任何主机都不能有的地址，例如 0.0.0.0。";
