@@ -1,7 +1,11 @@
 //! Tests the main promises: one file starts a cluster, the cluster keeps its messages, and it recovers from crashes.
 
 use crate::lab::{LONG, Lab, Sender, aborts, is_running, kill_9, poll, until};
-use rocketmq_agent::rocketmq::remoting::NameServer;
+use rocketmq_agent::{
+    host::clock,
+    rocketmq::remoting::{NameServer, TopicConfig},
+};
+use rocketmq_agent_domain::{rocketmq::topics::DrillTopic, vocabulary::Timestamp};
 use std::{
     collections::{BTreeMap, BTreeSet},
     fs,
@@ -116,12 +120,33 @@ pub fn smoke_sends_through_every_master(lab: &mut Lab) {
 }
 
 pub fn a_drill_kills_a_master_and_finds_every_message_again(lab: &mut Lab) {
-    let before = lab.pid("vm1", "broker-a");
+    let (before, master) = (lab.pid("vm1", "broker-a"), lab.broker("vm1", "broker-a"));
+    // One is what a killed drill has left, the other is in use by a second operator.
+    let [old, young] = [Timestamp(1), clock::now()].map(DrillTopic);
+    let namesrv = NameServer::new(&lab.client, lab.namesrvs[0].to_string(), LONG);
+    let has_route = |topic: DrillTopic| lab.wait(namesrv.route_info(&topic.to_string())).unwrap().is_some();
+    for topic in [old, young] {
+        lab.wait(master.create_topic(&TopicConfig::new(topic.to_string(), 1))).unwrap();
+        until(LONG, "the topic has a route", || has_route(topic));
+    }
+    let elsewhere = || lab.wait(master.max_offset("broker-a", 0)).unwrap();
+    let stored = elsewhere();
     let drill = lab.agents[0].run(&["drill", "--kill", "broker", "--messages", "600", "--yes"]);
     let said = String::from_utf8_lossy(&drill.stdout).into_owned();
     assert!(drill.status.success() && said.contains("no acknowledged message is lost"), "{drill:?}");
     assert_ne!(lab.pid("vm1", "broker-a"), before);
+    let left = lab.wait(master.topics()).unwrap().into_keys().filter_map(|name| DrillTopic::named(&name));
+    assert_eq!((left.collect(), has_route(old), elsewhere()), (vec![young], false, stored));
     lab.until_ready();
+}
+
+/// RocketMQ 4.x cannot delete a topic safely, so the drill makes none.
+pub fn a_drill_on_4_x_uses_the_brokers_own_topic(lab: &mut Lab) {
+    let (ok, said) = crate::by_hand::run(lab, "vm1", &["drill", "--messages", "300", "--yes"]);
+    assert!(ok && said.contains("no acknowledged message is lost"), "{said}");
+    let master = lab.broker("vm2", "broker-b");
+    assert!(lab.wait(master.max_offset("broker-b", 0)).unwrap() >= 100);
+    assert!(lab.wait(master.topics()).unwrap().keys().all(|name| DrillTopic::named(name).is_none()));
 }
 
 pub fn a_drill_kills_a_whole_host_and_finds_every_message_again(lab: &mut Lab) {

@@ -4,6 +4,7 @@ use crate::{
     by_hand::run,
     lab::{LONG, Lab, is_running, kill_9, signal, until},
 };
+use rocketmq_agent_domain::rocketmq::topics::DrillTopic;
 use rustix::process::Signal;
 use std::{fs, thread};
 
@@ -19,11 +20,13 @@ pub fn a_drill_after_which_messages_are_missing_counts_them_and_fails(lab: &mut 
     let permit = lab.dir.join("vm1/state/admission/broker-a.permit");
     until(LONG, "the agent knows of the log", || fs::read_to_string(&permit).unwrap().contains("store/commitlog"));
     let (store, broker) = (lab.folder("vm1", GROUP).join("store"), lab.broker("vm1", GROUP));
-    let stored = |lab: &Lab| lab.wait(broker.max_offset(GROUP, 0)).unwrap_or(0);
-    let before = stored(lab);
     let mut drill = lab.agents[0].command(&["drill", "--kill", GROUP, "-n", "6000", "--yes"]);
     let drill = thread::spawn(move || drill.output().unwrap());
-    until(LONG, "the drill sends", || stored(lab) > before);
+    until(LONG, "the drill sends", || {
+        let topics = lab.wait(broker.topics()).unwrap_or_default();
+        let topic = topics.keys().find(|name| DrillTopic::named(name).is_some());
+        topic.is_some_and(|topic| lab.wait(broker.max_offset(topic, 0)).is_ok_and(|end| end > 0))
+    });
     let agents = ["vm1", "vm2"].map(|host| lab.agent(host).pid());
     agents.iter().for_each(|agent| signal(*agent, Signal::STOP));
     kill_9(slave);

@@ -1,17 +1,22 @@
 //! `drill`: kills an instance, the agent or everything of this host under load, and counts what becomes of the messages.
-//! Like `smoke`, it uses the topic that each broker keeps under its own name, so it creates none.
 
 mod masters;
 mod victims;
 
-use super::{exit_code, language::say, question::typed, running, status};
-use crate::config::settings::Settings;
+use super::{
+    exit_code,
+    language::{complain, say},
+    question::typed,
+    running, status,
+};
+use crate::{config::settings::Settings, host::clock};
 use masters::Masters;
-use rocketmq_agent_domain::vocabulary::InstanceName;
+use rocketmq_agent_domain::{rocketmq::topics::DrillTopic, vocabulary::InstanceName};
 use std::{
     collections::{BTreeMap, BTreeSet},
+    net::SocketAddr,
     process::ExitCode,
-    time::{Duration, Instant, SystemTime, UNIX_EPOCH},
+    time::{Duration, Instant},
 };
 use tokio::time::sleep;
 use victims::Victims;
@@ -49,20 +54,38 @@ impl Drill {
             say(text!("nothing was changed", "什么也没有改变"))?;
             return Ok(exit_code::code(exit_code::FAILED));
         }
-        let masters = Masters::find(&cluster).await?;
-        let run = SystemTime::now().duration_since(UNIX_EPOCH).unwrap_or_default().as_millis();
-        let prefix = format!("drill-{run}-");
+        let topic = DrillTopic(clock::now());
+        let masters = Masters::find(&cluster, topic).await?;
+        let tally = self.count(&masters, &mut victims, agent, &format!("{topic}-")).await;
+        if let Err(error) = masters.delete_topics().await {
+            complain(text!(
+                "the topic {topic} was not deleted: {error:#}. A drill on another day deletes it",
+                "主题 {topic} 没有被删除：{error:#}。改天的演练会删除它"
+            ));
+        }
+        tally?.say(self.messages)
+    }
+
+    /// Sends under the fault, waits until the cluster has recovered, and reads the messages back.
+    async fn count(
+        &self,
+        masters: &Masters<'_>,
+        victims: &mut Victims,
+        agent: SocketAddr,
+        prefix: &str,
+    ) -> anyhow::Result<Tally> {
+        masters.create_topic().await?;
         let sent = tokio::select! {
-            sent = self.send(&masters, &mut victims, &prefix) => sent,
+            sent = self.send(masters, victims, prefix) => sent,
             _ = tokio::signal::ctrl_c() => Err(anyhow::anyhow!(text!("interrupted", "已中断"))),
         };
         // What was stopped must not stay so, however the drill ends.
         victims.restored().await?;
         let mut tally = sent?;
         victims.until_back(agent).await?;
-        say(text!("{name}: back, and the cluster is healthy", "{name}：已恢复，集群正常"))?;
-        masters.receive(&prefix, &mut tally).await?;
-        tally.say(self.messages)
+        say(text!("{}: back, and the cluster is healthy", "{}：已恢复，集群正常", victims.name()))?;
+        masters.receive(prefix, &mut tally).await?;
+        Ok(tally)
     }
 
     /// Sends the messages. The victims die after a third of them, and may be back after two thirds.

@@ -69,6 +69,7 @@ mod tests {
             assert!(!is(topic), "{topic}");
         }
         assert!(is("Orders") && is("broker-c"));
+        assert!(!is("rocketmq_agent_drill_17") && is("rocketmq_agent_drill_017") && is("rocketmq_agent_drill_x"));
     }
 
     #[test]

@@ -1,4 +1,27 @@
-//! Which topics and consumer groups belong to people, and which RocketMQ makes itself.
+//! Which topics and consumer groups belong to people, and which RocketMQ or a drill makes.
+
+use crate::vocabulary::Timestamp;
+use std::fmt;
+
+const OF_DRILLS: &str = "rocketmq_agent_drill_";
+
+/// The topic of the drill that began at this time. The agent can delete no other kind of topic.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub struct DrillTopic(pub Timestamp);
+
+impl DrillTopic {
+    /// Returns the drill's topic with this name; `None` for every other topic.
+    pub fn named(name: &str) -> Option<Self> {
+        let topic = Self(Timestamp(name.strip_prefix(OF_DRILLS)?.parse().ok()?));
+        (topic.to_string() == name).then_some(topic)
+    }
+}
+
+impl fmt::Display for DrillTopic {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "{OF_DRILLS}{}", self.0.0)
+    }
+}
 
 /// Topics that brokers, proxies and clients create themselves (`TopicConfigManager`, `TopicValidator`, `MixAll` of
 /// 4.7.0-5.5.0).
@@ -18,6 +41,7 @@ pub fn is_of_users<'n>(topic: &str, cluster: &str, mut brokers: impl Iterator<It
     !MADE_BY_ROCKETMQ.contains(&topic)
         && !starts.iter().any(|start| topic.starts_with(start))
         && !topic.ends_with("_REPLY_TOPIC")
+        && DrillTopic::named(topic).is_none()
         && topic != cluster
         && !brokers.any(|broker| broker == topic)
 }

@@ -11,6 +11,7 @@ use super::{
     subscription_group::GroupTable,
     topic::TopicTable,
 };
+use rocketmq_agent_domain::rocketmq::topics::DrillTopic;
 use rocketmq_agent_domain::{admission::offsets::Offsets, vocabulary::Line};
 use serde::{Deserialize, de::DeserializeOwned};
 use std::{collections::BTreeMap, time::Duration};
@@ -144,6 +145,15 @@ impl Broker {
     /// See [`Client::call`].
     pub async fn create_topic(&self, topic: &TopicConfig) -> Result<(), RemotingError> {
         self.endpoint.call(topic.create_request()).await.map(drop)
+    }
+
+    /// Deletes the topic of a drill (code 215). Send it only to 5.1.4 or newer: 4.x also destroys the queues of every
+    /// topic that its table lacks (`AdminBrokerProcessor.deleteTopic`).
+    ///
+    /// # Errors
+    /// See [`Client::call`].
+    pub async fn delete_topic(&self, topic: DrillTopic) -> Result<(), RemotingError> {
+        self.endpoint.call(Request::new(RequestCode::DeleteTopicInBroker).field("topic", topic)).await.map(drop)
     }
 
     /// Returns every consumer group by name, except RocketMQ's own groups (code 201).

@@ -42,6 +42,10 @@ pub enum RequestCode {
     UpdateAndCreateSubscriptionGroup = 200,
     /// Reads every consumer group's configuration (broker).
     GetAllSubscriptionGroupConfig = 201,
+    /// Deletes a topic and its queues (broker).
+    DeleteTopicInBroker = 215,
+    /// Deletes the route of a topic (NameServer).
+    DeleteTopicInNamesrv = 216,
     /// Reads one namespace of a NameServer's KV configuration.
     GetKvListByNamespace = 219,
     /// Stores one message (broker). This is the short-key form of code 10.
@@ -98,6 +102,8 @@ impl RequestCode {
             Self::GetBrokerClusterInfo => "GET_BROKER_CLUSTER_INFO",
             Self::UpdateAndCreateSubscriptionGroup => "UPDATE_AND_CREATE_SUBSCRIPTIONGROUP",
             Self::GetAllSubscriptionGroupConfig => "GET_ALL_SUBSCRIPTIONGROUP_CONFIG",
+            Self::DeleteTopicInBroker => "DELETE_TOPIC_IN_BROKER",
+            Self::DeleteTopicInNamesrv => "DELETE_TOPIC_IN_NAMESRV",
             Self::GetKvListByNamespace => "GET_KVLIST_BY_NAMESPACE",
             Self::SendMessageV2 => "SEND_MESSAGE_V2",
             Self::UpdateNamesrvConfig => "UPDATE_NAMESRV_CONFIG",

@@ -14,6 +14,7 @@ use serde::{Deserialize, Deserializer};
 use super::{
     Client, RemotingError, Request, RequestCode, ResponseCode, endpoint::Endpoint, json, properties, route::TopicRoute,
 };
+use rocketmq_agent_domain::rocketmq::topics::DrillTopic;
 
 /// `NamesrvUtil.NAMESPACE_ORDER_TOPIC_CONFIG`, 4.5-5.5.0.
 const ORDER_TOPICS: &str = "ORDER_TOPIC_CONFIG";
@@ -130,6 +131,14 @@ impl NameServer {
     pub async fn set_order_topic(&self, topic: &str, queues: &str) -> Result<(), RemotingError> {
         let request = Request::new(RequestCode::PutKvConfig).field("namespace", ORDER_TOPICS);
         self.endpoint.call(request.field("key", topic).field("value", queues)).await.map(drop)
+    }
+
+    /// Deletes the route of a drill's topic (code 216). By default a NameServer keeps a topic that its broker has deleted.
+    ///
+    /// # Errors
+    /// See [`Client::call`].
+    pub async fn delete_topic(&self, topic: DrillTopic) -> Result<(), RemotingError> {
+        self.endpoint.call(Request::new(RequestCode::DeleteTopicInNamesrv).field("topic", topic)).await.map(drop)
     }
 
     /// Removes a broker from this NameServer at once (code 104). Use it for a broker whose host is gone: a live broker
