@@ -156,6 +156,7 @@ pub fn a_drill_kills_a_whole_host_and_finds_every_message_again(lab: &mut Lab) {
     let said = String::from_utf8_lossy(&drill.stdout).into_owned();
     assert!(drill.status.success() && said.contains("no acknowledged message is lost"), "{drill:?}");
     assert!(pids(lab).iter().all(|pid| !before.contains(pid)), "something was not killed");
+    assert!(drill.stderr.is_empty(), "its topic is left: {drill:?}");
 }
 
 pub fn a_master_killed_under_load_comes_back_and_nothing_acknowledged_is_lost(lab: &mut Lab) {

@@ -153,7 +153,11 @@ impl Broker {
     /// # Errors
     /// See [`Client::call`].
     pub async fn delete_topic(&self, topic: DrillTopic) -> Result<(), RemotingError> {
-        self.endpoint.call(Request::new(RequestCode::DeleteTopicInBroker).field("topic", topic)).await.map(drop)
+        match self.endpoint.call(Request::new(RequestCode::DeleteTopicInBroker).field("topic", topic)).await {
+            // Without a timer wheel, the broker throws after it has deleted the topic (`deleteTopicInBroker`, 5.3.3-5.5.1).
+            Err(error) if self.topics().await?.contains_key(&topic.to_string()) => Err(error),
+            _ => Ok(()),
+        }
     }
 
     /// Returns every consumer group by name, except RocketMQ's own groups (code 201).
