@@ -80,9 +80,12 @@ pub fn each_start_that_fails_is_told_in_one_sentence(lab: &mut Lab) {
     let said = until_told(lab, "java-option-refused");
     assert!(said.contains("UseConcMarkSweepGC"), "{said}");
 
-    write_file(lab, &original, &["-XX:InitialHeapSize=9000g", "-XX:MaxHeapSize=9000g"]);
+    // The agent believes the file about the host's memory. The kernel does not.
+    let huge =
+        original.replace("heap = \"256M\"", "heap = \"900G\"").replace("[[host]]\n", "[[host]]\nmemory = \"4000G\"\n");
+    write_file(lab, &huge, &["-Dstory=heap"]);
     let said = until_told(lab, "not-enough-memory");
-    assert!(said.contains("9000g") && said.contains("available"), "{said}");
+    assert!(said.contains("921600m") && said.contains("available"), "{said}");
 
     write_file(lab, &original, &["-XX:MaxMetaspaceSize=8m", "-XX:+ExitOnOutOfMemoryError"]);
     let said = until_told(lab, "heap-exhausted");

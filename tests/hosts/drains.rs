@@ -29,8 +29,9 @@ fn permission(lab: &Lab) -> String {
 /// Neither the end of `--for` nor a restart of the agent is a return.
 pub fn a_drained_host_serves_again_when_it_is_back_and_no_send_fails(lab: &mut Lab) {
     share_a_secret(lab);
-    lab.warm_up("Kept");
-    let sender = Sender::start_with_defaults(lab, "Kept", "back", 100);
+    lab.create_topic("Back");
+    lab.warm_up("Back");
+    let sender = Sender::start_with_defaults(lab, "Back", "back", 100);
     let mut drain = lab.vms[1].begin(&["rocketmq-agent", "host", "drain", "vm1", "--for", "1s", "--yes"]);
     lab.until_reason("vm1", "broker-a", "fence-pending");
     assert_eq!((lab.get("vm1", "/readyz").unwrap().0, permission(lab).as_str()), (503, "6"), "load balancers first");
@@ -49,7 +50,7 @@ pub fn a_drained_host_serves_again_when_it_is_back_and_no_send_fails(lab: &mut L
     sender.until_acknowledged_by("broker-a", 100);
     assert!(lab.vms[0].ok(&["rocketmq-agent", "history", "--audit"]).contains("undrain"));
     assert!(host(lab, &["undrain", "vm1"]).unwrap().contains("vm1 is not drained"));
-    lab.receive_all("Kept", "Back", &sender.stop_all_acknowledged());
+    lab.receive_all("Back", "Back", &sender.stop_all_acknowledged());
     all_logs_agree(lab);
 }
 

@@ -102,7 +102,7 @@ pub fn a_host_with_a_wrong_secret_or_none_takes_no_change_and_its_brokers_run_on
 
     fs::remove_file(lab.vms[1].path(SECRET)).unwrap();
     restart(&lab.vms[1]);
-    until_remarked(lab, "vm2", "put the secret back");
+    until_remarked(lab, "vm2", "restore the secret");
     passes_by_vm2(lab, 85);
     assert!(!lab.report("vm2").unwrap().config.synced);
 
