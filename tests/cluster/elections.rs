@@ -4,6 +4,7 @@ use crate::{
     lab::{LONG, Lab, Sender, aborts, is_running, kill_9, poll, until},
     rollout,
 };
+use rocketmq_agent::rocketmq::remoting::{OutgoingMessage, SendStatus, TopicConfig};
 use rocketmq_agent_domain::vocabulary::Role;
 use std::{
     collections::BTreeSet,
@@ -76,6 +77,30 @@ fn leaders(lab: &Lab, name: &str) -> Vec<&'static str> {
 
 fn controllers_are_inside(lab: &Lab) -> bool {
     fs::read_to_string(lab.cluster_file()).unwrap().contains("in_namesrv = true")
+}
+
+/// A slave copies topics only every 10 s. Tries again if it has copied this one.
+pub fn a_topic_that_the_elected_master_never_copied_can_be_read(lab: &mut Lab) {
+    let topic = (0..5).map(|number| format!("Young{number}")).find(|topic| {
+        lab.until_ready();
+        let old = lab.master_of(GROUP);
+        let (master, pid) = (lab.broker(old, GROUP), lab.pid(old, GROUP));
+        lab.wait(master.create_topic(&TopicConfig::new(topic, 2))).unwrap();
+        assert_eq!(lab.wait(master.send(OutgoingMessage::new(topic, 1, "young"))).unwrap().status, SendStatus::SendOk);
+        lab.agent(old).kill_9();
+        kill_9(pid);
+        let next = poll(LONG, "another member is the master", || {
+            lab.in_role(GROUP, Role::Master).first().copied().ok_or("none".to_owned())
+        });
+        let lacks = !lab.wait(lab.broker(next, GROUP).topics()).unwrap().contains_key(topic);
+        lab.agent(old).start();
+        lacks
+    });
+    let topic = topic.expect("every master that was elected had the topic");
+    lab.until_ready();
+    let master = lab.broker(lab.master_of(GROUP), GROUP);
+    until(LONG, "the master has the topic", || lab.wait(master.topics()).is_ok_and(|it| it.contains_key(&topic)));
+    lab.receive_all(&topic, "Young", &["young".to_owned()]);
 }
 
 /// Kills everything on the master's host, as a power loss does. The agent goes first, so that it restarts nothing.

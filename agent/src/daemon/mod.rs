@@ -44,8 +44,8 @@ use crate::{
     supervise::{self, Backend, Supervisor, systemd},
     sync::{Cuts, Joins, RemoteReports},
     tasks::{
-        acting, agreement, declared, lost_hosts, new_masters, new_namesrvs, notify as tell, online, probe,
-        registration, rollout, wake_up,
+        acting, agreement, declared, former_masters, lost_hosts, new_masters, new_namesrvs, notify as tell, online,
+        probe, registration, rollout, wake_up,
     },
 };
 use rocketmq_agent_domain::{
@@ -189,6 +189,7 @@ impl Daemon {
         new_masters::spawn(followers.desired.subscribe(), report.subscribe(), changed.clone());
         new_namesrvs::spawn(followers.online.subscribe(), followers.nsaddr.clone());
         declared::spawn(followers.desired.subscribe(), report.subscribe());
+        former_masters::spawn(followers.desired.subscribe(), report.subscribe(), account);
         acting::spawn(followers.desired.subscribe(), report.subscribe());
         let (peers, seen) = (Arc::clone(&followers.peers), report.subscribe());
         tell::spawn(settings.notify_file.clone(), &settings.state_dir, peers, seen);

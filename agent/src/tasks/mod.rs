@@ -5,6 +5,7 @@ pub mod agreement;
 pub mod declared;
 pub mod disk_gate;
 pub mod drained;
+pub mod former_masters;
 pub mod lost_hosts;
 pub mod new_masters;
 pub mod new_namesrvs;
