@@ -47,7 +47,7 @@ fn rendered(folder: &Path, found: &mut BTreeMap<PathBuf, (u64, i64, u64)>) {
         let path = entry.unwrap().path();
         let name = path.file_name().unwrap().to_string_lossy().into_owned();
         let written = ["store", "logs", "tmp", "lib", "config-copies", "master-tables"];
-        let noted = ["store-owner.json", "new-master", "events.log", "trends.json"];
+        let noted = ["store-owner.json", "notes", "new-master", "events.log", "trends.json"];
         if written.iter().chain(&noted).any(|changes| *changes == name) {
             continue;
         }

@@ -1,5 +1,6 @@
 //! Reads and writes the stores of this host's brokers, as the brokers' account.
 
+pub mod branches;
 pub mod commit_log;
 pub mod copies;
 pub mod delivered;
@@ -8,6 +9,8 @@ pub mod exported;
 pub mod lost_tables;
 pub mod mark;
 pub mod master_tables;
+pub mod notes;
 pub mod offsets;
+pub mod rewind;
 pub mod set_aside;
 pub mod state;

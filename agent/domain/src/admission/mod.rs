@@ -5,8 +5,10 @@
 //! its log hides acknowledged messages (`GroupTransferService`, `HAConnection`, 4.5-5.5.0). No member starts before
 //! both cases are ruled out.
 
+pub mod branch;
 pub mod finding;
 pub mod offsets;
+pub mod rewind;
 pub mod seat;
 
 use crate::{
@@ -274,8 +276,7 @@ mod tests {
             file_size: if min.is_some() { 100 } else { 0 },
             running: true,
             serving: true,
-            timeline: 1,
-            newest: 1,
+            ..Extent::default()
         }
     }
 

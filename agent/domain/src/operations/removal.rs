@@ -170,6 +170,7 @@ pub fn in_home(name: &str) -> Part {
         | "config-copies"
         | "offsets-carried.json"
         | "master-tables"
+        | "notes"
         | "drained"
         | "new-master" => Part::Own,
         "conf" | "logs" => Part::Folder,

@@ -42,6 +42,14 @@ fn first() -> u64 {
     1
 }
 
+impl Default for Extent {
+    /// Returns the extent of a stopped slave that has no file.
+    fn default() -> Self {
+        let (timeline, newest) = (first(), first());
+        Self { role: Role::Slave, min: None, end: 0, file_size: 0, running: false, serving: false, timeline, newest }
+    }
+}
+
 impl Extent {
     /// Returns whether it holds no message.
     pub fn is_empty(&self) -> bool {

@@ -1,0 +1,170 @@
+//! Moves consumer offsets back after a log was shortened or forked. In: the offsets before the start, the present ones,
+//! and where each queue stood at the fork. Out: the offsets to set. Pure.
+//!
+//! New messages take the queue offsets of the lost ones. A consumer that has read the lost ones would skip them. One
+//! that RocketMQ corrects by itself jumps to the queue's present end, and drops what it had fetched but not consumed.
+
+use super::offsets::Offsets;
+use crate::{rocketmq::topics::is_group_of_users, vocabulary::Timestamp};
+use serde::{Deserialize, Serialize};
+use std::collections::BTreeMap;
+
+/// Topic and queueId → the offset that the queue's first message behind the fork has or will have.
+pub type QueueForks = BTreeMap<(String, u32), i64>;
+
+/// An order to move consumers back, on disk before the master starts.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Rewind {
+    /// The offset in the commit log up to which all messages are those that consumers saw.
+    pub fork: u64,
+    /// A time at which the master had stored nothing behind the fork.
+    pub at: Timestamp,
+    /// No consumer goes on behind these offsets. An entry ends when its consumer has moved.
+    pub ceilings: Offsets,
+    /// Groups may be missing in `ceilings`, because a member of the group did not tell its offsets.
+    pub may_lack_groups: bool,
+    /// A running master has taken all ceilings, so each is at or before the fork.
+    pub is_applied: bool,
+}
+
+/// One consumer offset to set.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct Reset {
+    pub topic: String,
+    pub group: String,
+    pub queue: u32,
+    pub offset: i64,
+    /// A stored offset was behind the fork. Slaves may have it too.
+    pub was_beyond: bool,
+}
+
+impl Reset {
+    /// Returns the key of its entry in a table of offsets.
+    pub fn entry(&self) -> String {
+        format!("{}@{}", self.topic, self.group)
+    }
+}
+
+/// Returns topic, group, queueId and offset of each queue in a table.
+pub fn queues(offsets: &Offsets) -> impl Iterator<Item = (&str, &str, u32, i64)> {
+    let entries = offsets.iter().filter_map(|(entry, queues)| Some((entry.split_once('@')?, queues)));
+    entries.flat_map(|((topic, group), queues)| queues.iter().map(move |(queue, at)| (topic, group, *queue, *at)))
+}
+
+/// Returns the offsets of both tables, of two for one queue the lower one.
+pub fn lowest(one: &Offsets, other: &Offsets) -> Offsets {
+    let mut offsets = one.clone();
+    for (entry, queues) in other {
+        let own = offsets.entry(entry.clone()).or_default();
+        for (queue, offset) in queues {
+            own.entry(*queue).and_modify(|own| *own = (*own).min(*offset)).or_insert(*offset);
+        }
+    }
+    offsets
+}
+
+/// Moves each offset that lies behind its queue's fork back to it.
+pub fn clamp(offsets: &mut Offsets, forks: &QueueForks) {
+    for (entry, queues) in offsets {
+        let Some((topic, _)) = entry.split_once('@') else { continue };
+        for (queue, offset) in queues {
+            *offset = forks.get(&(topic.to_owned(), *queue)).map_or(*offset, |fork| (*offset).min(*fork));
+        }
+    }
+}
+
+impl Rewind {
+    /// Returns one order for this one and an `earlier` one that has not ended.
+    pub fn after(self, earlier: Option<Self>) -> Self {
+        let Some(earlier) = earlier else { return self };
+        let ceilings = lowest(&self.ceilings, &earlier.ceilings);
+        if earlier.is_applied {
+            return Self { ceilings, ..self };
+        }
+        let may_lack_groups = self.may_lack_groups || earlier.may_lack_groups;
+        Self { fork: self.fork.min(earlier.fork), at: self.at.min(earlier.at), ceilings, may_lack_groups, ..self }
+    }
+
+    /// Returns the offsets to set for the queues in `present`. A queue without a known fork is left out.
+    ///
+    /// Users' groups are set even if their stored offset is right, because a running consumer holds its own.
+    pub fn resets(&self, present: &Offsets, forks: &QueueForks) -> Vec<Reset> {
+        let resets = queues(present).filter_map(|(topic, group, queue, stored)| {
+            let fork = *forks.get(&(topic.to_owned(), queue))?;
+            let entry = self.ceilings.get(&format!("{topic}@{group}"));
+            let ceiling = entry.and_then(|queues| queues.get(&queue)).copied().unwrap_or(stored);
+            let (offset, was_beyond) = (stored.min(ceiling).min(fork), stored.max(ceiling) > fork);
+            let reset = Reset { topic: topic.to_owned(), group: group.to_owned(), queue, offset, was_beyond };
+            (offset >= 0 && (was_beyond || is_group_of_users(group))).then_some(reset)
+        });
+        resets.collect()
+    }
+
+    /// Ends the entries whose consumers have moved since they were set. A broker ignores commits until then.
+    pub fn forget_moved(&mut self, present: &Offsets) {
+        for (entry, queues) in &mut self.ceilings {
+            queues.retain(|queue, ceiling| present.get(entry).and_then(|it| it.get(queue)) == Some(ceiling));
+        }
+        self.ceilings.retain(|_, queues| !queues.is_empty());
+    }
+}
+
+#[cfg(test)]
+#[allow(clippy::unwrap_used)]
+mod tests {
+    use super::*;
+    use proptest::prelude::*;
+
+    fn table(entry: &str, offset: i64) -> Offsets {
+        [(entry.to_owned(), [(0, offset)].into())].into()
+    }
+
+    fn order(fork: u64, ceilings: Offsets) -> Rewind {
+        Rewind { fork, at: Timestamp(fork), ceilings, may_lack_groups: false, is_applied: false }
+    }
+
+    fn set(ceiling: Offsets, present: Offsets, fork: i64) -> Vec<i64> {
+        let forks = [(("T".to_owned(), 0), fork)].into();
+        order(0, ceiling).resets(&present, &forks).iter().map(|reset| reset.offset).collect()
+    }
+
+    #[test]
+    fn an_offset_of_the_lost_branch_goes_back_although_the_queue_has_grown() {
+        assert_eq!(set(table("T@g", 56), table("T@g", 900), 40), [40]);
+        assert_eq!(set(Offsets::new(), table("T@g", 900), 40), [40]);
+    }
+
+    #[test]
+    fn a_slow_consumer_that_rocketmq_moved_to_the_end_gets_its_place_back() {
+        assert_eq!(set(table("T@g", 30), table("T@g", 45), 40), [30]);
+    }
+
+    #[test]
+    fn rocketmqs_own_groups_are_moved_only_from_behind_the_fork() {
+        let own = |offset| table("T@CID_RMQ_SYS_TRANS", offset);
+        assert_eq!([set(own(30), own(35), 40), set(own(50), own(50), 40)], [vec![], vec![40]]);
+    }
+
+    #[test]
+    fn a_second_loss_keeps_the_first_fork_only_until_that_was_applied() {
+        let (first, second) = (order(700, table("T@g", 5)), order(900, table("T@g", 9)));
+        assert_eq!(second.clone().after(Some(first.clone())), first);
+        let applied = Rewind { is_applied: true, ..first };
+        assert_eq!(second.after(Some(applied)), order(900, table("T@g", 5)));
+    }
+
+    #[test]
+    fn an_entry_ends_when_its_consumer_has_moved() {
+        let mut rewind = order(0, lowest(&table("T@g", 5), &table("T@h", 5)));
+        rewind.forget_moved(&lowest(&table("T@g", 5), &table("T@h", 6)));
+        assert_eq!(rewind.ceilings, table("T@g", 5));
+    }
+
+    proptest! {
+        #[test]
+        fn no_offset_moves_forward_or_stays_behind_the_fork(ceiling in 0i64..50, stored in 0i64..50, fork in 0i64..50) {
+            let set = set(table("T@g", ceiling), table("T@g", stored), fork);
+            prop_assert!(matches!(set[..], [to] if to <= ceiling && to <= stored && to <= fork));
+        }
+    }
+}

@@ -1,0 +1,24 @@
+//! The note of the timelines that a master began by itself. Admission adds to it while the master is stopped; the
+//! comparison of running members closes them.
+
+use super::{notes::Note, state::StoreError};
+use rocketmq_agent_domain::{admission::branch::Branches, desired::launch::Launch};
+use std::path::Path;
+
+/// Returns the note in an instance's folder.
+pub fn note(home: &Path) -> Note<Branches> {
+    Note::new(home, "branches")
+}
+
+/// Returns an instance's branches.
+///
+/// # Errors
+/// The note cannot be read.
+pub fn of(launch: &Launch) -> Result<Branches, StoreError> {
+    Ok(note(&launch.directory).read()?.unwrap_or_default())
+}
+
+/// Returns whether a slave may have another branch than this master. Such a slave acknowledges what it does not have.
+pub fn is_open(launch: &Launch) -> bool {
+    of(launch).map_or(true, |all| launch.partners.iter().any(|host| all.open_for(host).next().is_some()))
+}

@@ -1,0 +1,23 @@
+//! The note that orders a master's consumers back to a fork. `tasks::rewind` carries it out.
+
+use super::{notes::Note, state::StoreError};
+use rocketmq_agent_domain::{admission::rewind::Rewind, desired::launch::Launch, vocabulary::Role};
+
+/// Returns an instance's note.
+pub fn note(launch: &Launch) -> Note<Rewind> {
+    Note::new(&launch.directory, "rewind")
+}
+
+/// Orders a rewind, in addition to one that has not ended.
+///
+/// # Errors
+/// The note cannot be written.
+pub fn order(launch: &Launch, rewind: Rewind) -> Result<(), StoreError> {
+    let note = note(launch);
+    note.write(&rewind.after(note.read().unwrap_or_default()))
+}
+
+/// Returns whether a master's consumers may hold offsets of messages that its log has lost.
+pub fn is_pending(launch: &Launch) -> bool {
+    launch.role == Role::Master && note(launch).read().is_ok_and(|note| note.is_some_and(|it| !it.is_applied))
+}
