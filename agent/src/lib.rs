@@ -18,6 +18,8 @@ pub mod rocketmq;
 
 pub mod store;
 
+pub mod resend;
+
 pub mod supervise;
 
 pub mod sync;

@@ -29,6 +29,7 @@ mod proxies;
 #[path = "../real/mod.rs"]
 mod real;
 mod repository;
+mod resend;
 mod rollout;
 mod several_slaves;
 mod starts;
@@ -181,6 +182,15 @@ fn tls_only() -> Vec<Claim<Lab>> {
         tls::a_client_that_speaks_tls_sends_and_receives_and_one_that_does_not_is_shut_out,
         tls::doctor_names_what_is_wrong_with_certificate_and_key_and_is_content_again,
         tls::a_new_certificate_and_its_key_are_taken_by_all_while_they_run,
+        claims::ending_the_agents_leaves_no_jvm_and_no_abort_file,
+    ]
+}
+
+fn resending() -> Vec<Claim<Lab>> {
+    claims![Lab:
+        claims::it_starts_and_registers,
+        resend::set_aside_messages_are_delivered_again_although_the_sender_is_killed,
+        resend::the_agent_sends_a_marked_file_by_itself,
         claims::ending_the_agents_leaves_no_jvm_and_no_abort_file,
     ]
 }

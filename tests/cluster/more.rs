@@ -241,6 +241,8 @@ pub fn more() -> Vec<Suite<Lab>> {
                 claims::ending_the_agents_leaves_no_jvm_and_no_abort_file,
             ],
         },
+        Suite { name: "resend-5.5.0", lab: || resend::lab(46, "5.5.0"), claims: resending() },
+        Suite { name: "resend-4.9.4", lab: || resend::lab(47, "4.9.4"), claims: resending() },
         Suite {
             name: "timers",
             lab: timers::lab,

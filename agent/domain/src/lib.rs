@@ -35,6 +35,8 @@ pub mod health;
 
 pub mod admission;
 
+pub mod resend;
+
 pub mod rollout;
 
 pub mod operations;

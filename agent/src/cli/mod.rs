@@ -151,7 +151,7 @@ enum Command {
     Cluster(membership::Cluster),
     #[command(about = help!("Upgrade RocketMQ on all hosts; goes back if an instance fails with the new release", "升级所有主机上的 RocketMQ；有实例用新版本失败时会退回"))]
     Upgrade(upgrade::Upgrade),
-    #[command(about = help!("Print the messages that a broker set aside when it followed a new master", "打印 broker 跟随新的主节点时放到一边的消息"))]
+    #[command(about = help!("Print the messages that a broker set aside, or send them again", "打印 broker 放到一边的消息，或重新发送它们"))]
     Messages(messages::Messages),
     #[command(about = help!("Keep all agents from restarting and stopping instances until `resume`", "在 `resume` 之前，不让任何 agent 重启或停止实例"))]
     Pause(orders::Pause),
@@ -236,9 +236,9 @@ fn dispatch(arguments: Arguments) -> anyhow::Result<ExitCode> {
         | Command::CarryOffsets(_)
         | Command::OwnsHomes
         | Command::AwaitPermit(_)
-        | Command::Messages(_)
         | Command::Import(_)
         | Command::Schema => Settings::from(names),
+        Command::Messages(ref messages) if !messages.resend => Settings::from(names),
         _ => Settings::read(&config)?,
     };
     // Who cannot read the token is told so by the agent.
@@ -278,7 +278,7 @@ fn dispatch(arguments: Arguments) -> anyhow::Result<ExitCode> {
         Command::Resume(resume) => runtime.block_on(resume.run(settings)),
         Command::Group(group) => runtime.block_on(group.run(settings)),
         Command::Upgrade(upgrade) => runtime.block_on(upgrade.run(settings)),
-        Command::Messages(messages) => messages.run(),
+        Command::Messages(messages) => runtime.block_on(messages.run(settings)),
         Command::Host(host) => runtime.block_on(host.run(settings)),
         Command::Cluster(cluster) => runtime.block_on(cluster.run(settings)),
         Command::History(history) => runtime.block_on(history.run(settings)),

@@ -190,6 +190,7 @@ impl Daemon {
         new_namesrvs::spawn(followers.online.subscribe(), followers.nsaddr.clone());
         declared::spawn(followers.desired.subscribe(), report.subscribe());
         former_masters::spawn(followers.desired.subscribe(), report.subscribe(), account);
+        crate::tasks::resend::spawn(followers.desired.subscribe(), report.subscribe());
         acting::spawn(followers.desired.subscribe(), report.subscribe());
         let (peers, seen) = (Arc::clone(&followers.peers), report.subscribe());
         tell::spawn(settings.notify_file.clone(), &settings.state_dir, peers, seen);

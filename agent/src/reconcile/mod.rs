@@ -22,6 +22,7 @@ use crate::{
     admission::Admission,
     events::{Events, Trends},
     host::{accounts::Account, clock},
+    resend,
     store::{offsets, state},
     supervise::{Supervisor, SupervisorError},
     sync::Cuts,
@@ -280,6 +281,7 @@ impl<S: Supervisor> Reconciler<S> {
                 hung.extend(ends.map(|cause| (name.clone(), cause)));
                 report.warnings.extend(self.supervisor.warnings(name));
                 report.warnings.extend(offsets::warning(&instance.launch, self.account));
+                report.warnings.extend(resend::warnings(&instance.launch));
                 members::tell(&self.admission, &self.channels.agreement.borrow(), instance, &mut report);
                 report.restart_pending = plan.restart_pending.contains(name);
                 report.rollout = turns.turns.get(name).cloned();

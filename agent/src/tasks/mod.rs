@@ -13,5 +13,6 @@ pub mod notify;
 pub mod online;
 pub mod probe;
 pub mod registration;
+pub mod resend;
 pub mod rollout;
 pub mod wake_up;

@@ -33,12 +33,14 @@ pub struct Request {
     pub(super) code: RequestCode,
     fields: BTreeMap<String, String>,
     body: Bytes,
+    /// The `MQVersion` ordinal that the request claims.
+    pub(super) version: i32,
 }
 
 impl Request {
     /// Creates a request without fields and body.
     pub fn new(code: RequestCode) -> Self {
-        Self { code, fields: BTreeMap::new(), body: Bytes::new() }
+        Self { code, fields: BTreeMap::new(), body: Bytes::new(), version: 0 }
     }
 
     /// Adds one of the `extFields`. Their values are always strings on the wire.
@@ -138,6 +140,7 @@ impl Client {
         }
         let command = RemotingCommand {
             code: code.number(),
+            version: request.version,
             ext_fields: fields,
             body: request.body,
             ..RemotingCommand::default()

@@ -36,7 +36,7 @@ const KEPT_BUFFER: usize = 64 << 10;
 pub struct RemotingCommand {
     /// The request code, or the response code of an answer.
     pub code: i32,
-    /// The sender's `MQVersion` ordinal. This agent sends 0, which every version accepts.
+    /// The sender's `MQVersion` ordinal. Most requests of this agent have 0, which every version accepts.
     pub version: i32,
     /// The request's id, repeated in its answer.
     pub opaque: i32,

@@ -8,6 +8,7 @@
 use std::time::{SystemTime, UNIX_EPOCH};
 
 use bytes::Bytes;
+use rocketmq_agent_domain::resend::Resend;
 
 use super::{
     Broker, Malformation, RemotingCommand, RemotingError, Request, RequestCode, ResponseCode, StoredMessage,
@@ -20,6 +21,9 @@ pub const TOOLS_CONSUMER_GROUP: &str = "TOOLS_CONSUMER";
 /// A producer group without special meaning to a broker (`MixAll.CLIENT_INNER_PRODUCER_GROUP`).
 const PRODUCER_GROUP: &str = "CLIENT_INNER_PRODUCER";
 
+/// The `MQVersion` ordinal of 3.4.9. A broker ignores maxReconsumeTimes from an older sender (`handleRetryAndDLQ`).
+const KNOWS_RETRY_LIMIT: i32 = 121;
+
 /// A message to send.
 #[derive(Debug, Clone)]
 pub struct OutgoingMessage {
@@ -27,12 +31,31 @@ pub struct OutgoingMessage {
     queue_id: u32,
     body: Bytes,
     properties: String,
+    /// `None` for a new message.
+    original: Option<Original>,
+}
+
+/// What a message keeps of its first send.
+#[derive(Debug, Clone, Copy, Default)]
+struct Original {
+    flag: i32,
+    sys_flag: i32,
+    born_ms: i64,
+    retries: i32,
 }
 
 impl OutgoingMessage {
     /// Creates a message for one queue of a topic.
     pub fn new(topic: impl Into<String>, queue_id: u32, body: impl Into<Bytes>) -> Self {
-        Self { topic: topic.into(), queue_id, body: body.into(), properties: String::new() }
+        Self { topic: topic.into(), queue_id, body: body.into(), properties: String::new(), original: None }
+    }
+
+    /// Creates a copy of a stored message. Sending it creates no topic from the template `TBW102`.
+    pub fn again(stored: &StoredMessage, resend: Resend) -> Self {
+        let (flag, born_ms, retries) = (stored.flag, stored.born_timestamp_ms, stored.reconsume_times);
+        let original = Some(Original { flag, sys_flag: resend.sys_flag, born_ms, retries });
+        let message = Self { original, ..Self::new(resend.topic, resend.queue, stored.body.clone()) };
+        resend.properties.iter().fold(message, |message, (name, value)| message.property(name, value))
     }
 
     /// Adds a property, such as `KEYS`. The two control characters that separate properties cannot be escaped, so they
@@ -132,22 +155,27 @@ impl Broker {
     /// the message may or may not be stored.
     pub async fn send(&self, message: OutgoingMessage) -> Result<SendOutcome, RemotingError> {
         let code = RequestCode::SendMessageV2;
-        let born = SystemTime::now().duration_since(UNIX_EPOCH).map_or(0, |age| age.as_millis());
+        let born_ms = SystemTime::now().duration_since(UNIX_EPOCH).map_or(0, |age| age.as_millis() as i64);
+        let original = message.original.unwrap_or(Original { born_ms, ..Original::default() });
+        // A topic that is missing cannot be its own template.
+        let template = if message.original.is_some() { &message.topic } else { "TBW102" };
         // SendMessageRequestHeaderV2.java has the fields of code 10 under one-letter names.
-        let request = Request::new(code)
+        let mut request = Request::new(code)
             .field("a", PRODUCER_GROUP)
-            .field("b", message.topic)
-            .field("c", "TBW102") // defaultTopic
+            .field("b", &message.topic)
+            .field("c", template) // defaultTopic
             .field("d", 1) // defaultTopicQueueNums
             .field("e", message.queue_id)
-            .field("f", 0) // sysFlag: not compressed, no transaction
-            .field("g", born) // bornTimestamp, ms
-            .field("h", 0) // flag
+            .field("f", original.sys_flag)
+            .field("g", original.born_ms)
+            .field("h", original.flag)
             .field("i", message.properties)
-            .field("j", 0) // reconsumeTimes
+            .field("j", original.retries) // reconsumeTimes
             .field("k", false) // unitMode
+            .field("l", i32::MAX) // maxReconsumeTimes: a retry does not become a dead letter by this send
             .field("m", false) // batch
             .body(message.body);
+        request.version = KNOWS_RETRY_LIMIT;
         let mut answer = self.endpoint.call_any(request).await?;
         let Some(status) = SendStatus::from_code(ResponseCode(answer.code)) else {
             return Err(self.endpoint.refused(code, answer));

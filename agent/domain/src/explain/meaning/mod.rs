@@ -4,6 +4,7 @@
 
 mod admission;
 mod host;
+mod resend;
 mod rules;
 mod serving;
 mod starts;
@@ -60,7 +61,7 @@ pub struct Chapter {
     pub meanings: &'static [Meaning],
 }
 
-pub static CHAPTERS: [Chapter; 5] = [
+pub static CHAPTERS: [Chapter; 6] = [
     Chapter {
         title: Text::fixed("An instance runs but has a problem", "实例在运行，但不正常"),
         meanings: serving::MEANINGS,
@@ -76,6 +77,7 @@ pub static CHAPTERS: [Chapter; 5] = [
         ),
         meanings: admission::MEANINGS,
     },
+    Chapter { title: Text::fixed("Messages were set aside", "消息被放到了一边"), meanings: resend::MEANINGS },
     Chapter {
         title: Text::fixed("A host is blocked, or a restart waits", "主机停在某一步，或重启在等待"),
         meanings: host::MEANINGS,

@@ -1,0 +1,40 @@
+//! Asks a master whether it accepts sends, and what it has.
+
+use super::ResendError;
+use crate::rocketmq::remoting::{Broker, Perm, TopicConfig};
+use rocketmq_agent_domain::{
+    resend::{Destination, Topic, delay_levels},
+    vocabulary::BrokerName,
+};
+use std::collections::BTreeMap;
+
+/// Returns the configuration of a broker that is the group's master and not fenced. A broker without the permission to
+/// write still stores what it is sent, unless the topic is ordered (`AbstractSendMessageProcessor.msgCheck`).
+pub(super) async fn unfenced(broker: &Broker, group: &BrokerName) -> Result<BTreeMap<String, String>, ResendError> {
+    let config = broker.config().await?;
+    let value = |key: &str| config.get(key).map(String::as_str);
+    let address = broker.address().to_owned();
+    if value("brokerName") != Some(group.as_str()) || value("brokerRole") == Some("SLAVE") {
+        return Err(ResendError::NoMaster { address, group: group.clone() });
+    }
+    match value("brokerPermission").and_then(|bits| bits.parse().ok()).map(Perm) {
+        Some(permission) if permission.is_writeable() => Ok(config),
+        _ => Err(ResendError::Fenced { address }),
+    }
+}
+
+pub(super) async fn destination(broker: &Broker, group: &BrokerName) -> Result<Destination, ResendError> {
+    let config = unfenced(broker, group).await?;
+    let writeable = broker.topics().await?.into_iter().filter(|(_, config)| config.perm.is_writeable());
+    Ok(Destination {
+        topics: writeable.map(|(name, config)| (name, topic(&config))).collect(),
+        consumer_groups: broker.subscription_groups().await?.into_keys().collect(),
+        delay_levels: config.get("messageDelayLevel").map(|levels| delay_levels(levels)).unwrap_or_default(),
+        has_timer: config.get("timerWheelEnable").is_some_and(|value| value == "true"),
+    })
+}
+
+fn topic(config: &TopicConfig) -> Topic {
+    let is_fifo = config.attributes.get("message.type").is_some_and(|kind| kind == "FIFO");
+    Topic { queues: config.write_queue_nums.min(config.read_queue_nums), is_ordered: config.order || is_fifo }
+}

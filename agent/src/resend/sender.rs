@@ -1,0 +1,165 @@
+//! One attempt to send what is left of a file.
+
+use super::{
+    Entry, Reader,
+    journal::{self, Journal},
+    master,
+};
+use crate::{
+    host::{clock, files::FileError},
+    rocketmq::remoting::{Broker, OutgoingMessage, RemotingError, ResponseCode, SendStatus},
+};
+use rocketmq_agent_domain::{
+    language::Text,
+    resend::{Destination, Fate, Obstacle, Progress, fate},
+    vocabulary::{BrokerName, chain},
+};
+use std::{
+    fs::{File, TryLockError},
+    io,
+    path::{Path, PathBuf},
+    time::{Duration, Instant},
+};
+
+/// The journal is written, and the master's fence checked, after so many sends or so much time. A killed sender repeats
+/// at most these sends. A file of millions of records has a large journal, and takes a thousandth of them instead.
+const BATCH: u64 = 256;
+const BATCH_TIME: Duration = Duration::from_secs(2);
+/// Answers that are about one message. Every other refusal is about the master, and may end.
+const FOR_GOOD: [ResponseCode; 5] = [
+    ResponseCode::MESSAGE_ILLEGAL,
+    ResponseCode::TOPIC_NOT_EXIST,
+    ResponseCode::SUBSCRIPTION_GROUP_NOT_EXIST,
+    ResponseCode::INVALID_PARAMETER,
+    ResponseCode::NOT_LEADER_FOR_QUEUE,
+];
+
+/// Why an attempt stopped before the end of the file.
+#[derive(Debug, thiserror::Error)]
+pub enum ResendError {
+    #[error("{}", text!("cannot read {path}", "无法读取 {path}", path = path.display()))]
+    Unreadable {
+        path: PathBuf,
+        #[source]
+        source: io::Error,
+    },
+    #[error("{}", text!("{} ends in the middle of a message", "{} 在一条消息中间结束", _0.display()))]
+    Truncated(PathBuf),
+    #[error("{}", text!("{} contains data that is not a message", "{} 里有消息以外的内容", _0.display()))]
+    NoMessage(PathBuf),
+    #[error(transparent)]
+    Journal(#[from] FileError),
+    #[error("{}", text!("the agent or another command is sending this file", "agent 或另一个命令正在发送这个文件"))]
+    Locked,
+    #[error("{}", text!("{address} is not the master of {group}", "{address} 不是 {group} 的主节点"))]
+    NoMaster { address: String, group: BrokerName },
+    #[error("{}", text!("the master at {address} is fenced and takes no sends", "位于 {address} 的主节点已被禁写，不接收发送"))]
+    Fenced { address: String },
+    #[error("{}", text!("the master answered {_0:?} instead of SEND_OK", "主节点返回 {_0:?}，而不是 SEND_OK"))]
+    Unacknowledged(SendStatus),
+    #[error(transparent)]
+    Remoting(#[from] RemotingError),
+}
+
+impl ResendError {
+    pub(super) fn unreadable(path: &Path) -> impl Fn(io::Error) -> Self {
+        |source| Self::Unreadable { path: path.to_owned(), source }
+    }
+
+    /// Returns whether the cause lies in the files, so that waiting for the master does not help.
+    pub fn is_local(&self) -> bool {
+        matches!(self, Self::Unreadable { .. } | Self::Truncated(_) | Self::NoMessage(_) | Self::Journal(_))
+    }
+}
+
+/// A file, and where its messages go.
+#[derive(Debug, Clone)]
+pub struct Order {
+    pub file: PathBuf,
+    pub group: BrokerName,
+    /// Sends ordered messages too. The journal remembers this.
+    pub with_ordered: bool,
+}
+
+/// Sends the messages of a file that are not settled, and tries the kept ones again. It blocks its thread for the disk.
+///
+/// # Errors
+/// The attempt stopped. The journal has what was sent and the cause, and the next attempt continues there.
+pub async fn attempt(order: &Order, master: &Broker) -> Result<Progress, ResendError> {
+    let unreadable = ResendError::unreadable(&order.file);
+    let lock = File::open(&order.file).map_err(&unreadable)?;
+    lock.try_lock().map_err(|error| match error {
+        TryLockError::WouldBlock => ResendError::Locked,
+        TryLockError::Error(error) => unreadable(error),
+    })?;
+    let before = Journal::read(&order.file)?;
+    let mut sender = Sender { order, master, journal: before.clone() };
+    sender.journal.modified = journal::modified(&lock.metadata().map_err(&unreadable)?);
+    sender.journal.with_ordered |= order.with_ordered;
+    sender.journal.progress = Progress { sent: before.progress.sent, ..Progress::default() };
+    let ended = sender.send_all().await;
+    let mut journal = sender.journal;
+    match &ended {
+        Ok(()) => {
+            let nothing_new = before.progress.done_at.filter(|_| journal.progress.sent == before.progress.sent);
+            journal.progress.done_at = nothing_new.or(Some(clock::now()));
+        }
+        Err(error) => journal.progress.waits = Some(Text::of(&chain(error)).into()),
+    }
+    journal.write(&order.file)?;
+    // A child process that is being started shares the lock until its exec, unless it is released here.
+    let _ = lock.unlock();
+    ended.map(|()| journal.progress)
+}
+
+struct Sender<'s> {
+    order: &'s Order,
+    master: &'s Broker,
+    journal: Journal,
+}
+
+impl Sender<'_> {
+    async fn send_all(&mut self) -> Result<(), ResendError> {
+        let Order { file, group, .. } = self.order;
+        let destination = master::destination(self.master, group).await?;
+        let batch = BATCH.max(self.journal.take_in(&mut Reader::open(file)?)? / 1000);
+        // Send nothing that could not be recorded.
+        self.journal.write(file)?;
+        let (mut recorded, mut since) = (self.journal.progress.sent, Instant::now());
+        let mut reader = Reader::open(file)?;
+        while let Some(entry) = reader.read()? {
+            if self.journal.settled.contains(entry.number) {
+                continue;
+            }
+            if self.journal.progress.sent - recorded >= batch || since.elapsed() >= BATCH_TIME {
+                self.journal.write(file)?;
+                master::unfenced(self.master, group).await?;
+                (recorded, since) = (self.journal.progress.sent, Instant::now());
+            }
+            match self.send(&entry, &destination).await? {
+                None => self.journal.settled.insert(entry.number),
+                Some(obstacle) => self.journal.progress.keep(obstacle, entry.record().real_topic()),
+            }
+        }
+        Ok(())
+    }
+
+    /// Sends a message if it has to be sent. Returns why it is kept, if it is.
+    async fn send(&mut self, entry: &Entry, destination: &Destination) -> Result<Option<Obstacle>, ResendError> {
+        let resend = match fate(&entry.record(), destination, self.journal.with_ordered, clock::now()) {
+            Fate::Send(resend) => resend,
+            Fate::Keep(obstacle) => return Ok(Some(obstacle)),
+            Fate::Skip => return Ok(None),
+        };
+        match self.master.send(OutgoingMessage::again(&entry.message, resend)).await {
+            Ok(outcome) if outcome.status == SendStatus::SendOk => {
+                self.journal.progress.sent += 1;
+                Ok(None)
+            }
+            Ok(outcome) => Err(ResendError::Unacknowledged(outcome.status)),
+            Err(RemotingError::Unsendable { .. }) => Ok(Some(Obstacle::Refused)),
+            Err(error) if error.response_code().is_some_and(|it| FOR_GOOD.contains(&it)) => Ok(Some(Obstacle::Refused)),
+            Err(error) => Err(error.into()),
+        }
+    }
+}
