@@ -9,12 +9,14 @@ use crate::config::{
 use rocketmq_agent_domain::{
     cluster_file::choices::SyncPolicy,
     language::Text,
-    placement::{BrokerSeat, ControllerSeat, lineage::keeps_messages, zones},
+    placement::{ControllerSeat, lineage::keeps_messages, zones},
     plan::hazards,
     register::document::config_hosts,
+    rocketmq::flush::{self, Flush},
     topology::Topology,
 };
 use std::{
+    collections::BTreeMap,
     io::{self, Write},
     path::{Path, PathBuf},
     process::ExitCode,
@@ -105,12 +107,10 @@ impl Check {
         }
         if topology.mode.waits_for_slave() {
             writeln!(out, "  {}", sync_in_words(topology))?;
-            let flushes = |seat: &BrokerSeat| {
-                let settings = topology.layers.broker(&seat.host, &seat.group, seat.role());
-                settings.config.get("flushDiskType").is_some_and(|how| how == "SYNC_FLUSH")
-            };
-            if !cluster.placement.brokers.iter().all(flushes) {
-                writeln!(out, "  {FLUSHES_LATER}")?;
+            let configs = cluster.placement.brokers.iter();
+            let configs = configs.map(|seat| topology.layers.broker(&seat.host, &seat.group, seat.role()).config);
+            if let Some(line) = flush_in_words(&configs.collect::<Vec<_>>()) {
+                writeln!(out, "  {line}")?;
             }
         }
         for problem in &topology.warnings {
@@ -129,11 +129,25 @@ impl Check {
     }
 }
 
-const FLUSHES_LATER: Text = Text::fixed(
-    "messages are acknowledged before they are on a disk (ASYNC_FLUSH): if both members of a \
-                             group lose power at once, the newest ones are lost (docs/power-loss.md)",
-    "消息在写到磁盘之前就得到确认（ASYNC_FLUSH）：一个组的两个成员同时断电时，最新的消息会丢失（见 docs/power-loss.md）",
-);
+/// Describes what a power loss costs with these keys of the brokers; `None` if every send waits for the disk.
+fn flush_in_words(configs: &[BTreeMap<String, String>]) -> Option<Text> {
+    let never_waits = |config| !flush::is_left_open(config) && Flush::of(config) != Some(Flush::Sync);
+    if configs.iter().any(never_waits) {
+        return Some(text!(
+            "brokers never wait for their disk (ASYNC_FLUSH, by flushDiskType or transientStorePoolEnable in this file): \
+             one power loss loses the newest messages that a master acknowledged alone (docs/power-loss.md)",
+            "broker 从不等待磁盘（ASYNC_FLUSH，由这个文件中的 flushDiskType 或 transientStorePoolEnable 决定）：\
+             一次断电就会丢失主节点独自确认的最新消息（见 docs/power-loss.md）"
+        ));
+    }
+    configs.iter().any(flush::is_left_open).then(|| {
+        text!(
+            "an acknowledged message is on two hosts or on one disk; only a power loss of both at the same instant \
+             loses the newest ones (docs/power-loss.md)",
+            "已确认的消息在两台主机上，或在一块磁盘上；只有两台同时断电才会丢失最新的消息（见 docs/power-loss.md）"
+        )
+    })
+}
 
 /// Describes what happens to sends to a master whose slave is gone.
 fn sync_in_words(topology: &Topology) -> Text {

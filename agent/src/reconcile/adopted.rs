@@ -23,15 +23,15 @@ pub fn with_adopted(desired: Cow<'_, Desired>) -> Cow<'_, Desired> {
         return desired;
     }
     let mut desired = desired.into_owned();
-    for (conf, lines) in taken {
+    for (conf, text) in taken {
         if let Some(file) = desired.files.iter_mut().find(|file| file.path == conf) {
-            file.text += &lines;
+            file.text = text;
         }
     }
     Cow::Owned(desired)
 }
 
-/// Returns the lines to add to a broker's file. An unreadable file is reported where files are observed.
+/// Returns the text of a broker's file, if it takes keys over. An unreadable file is reported where files are observed.
 fn taken_over(desired: &Desired, instance: &Instance) -> Option<(PathBuf, String)> {
     instance.broker.as_ref()?;
     let conf = send_fence::conf(instance);
@@ -42,8 +42,8 @@ fn taken_over(desired: &Desired, instance: &Instance) -> Option<(PathBuf, String
         None => files::read(&conf).ok()?.filter(|text| !text.starts_with(FIRST_LINE.as_bytes()))?,
     };
     let rendered = &desired.files.iter().find(|file| file.path == conf)?.text;
-    let lines = adoption::lines(&by_hand, rendered, instance.version);
-    (!lines.is_empty()).then_some((conf, lines))
+    let text = adoption::merged(&by_hand, rendered, instance.version);
+    (text != *rendered).then_some((conf, text))
 }
 
 /// Returns the lengths of the files in a store.

@@ -23,7 +23,7 @@ use crate::{
     events::{Events, Trends},
     host::{accounts::Account, clock},
     resend,
-    store::{offsets, state},
+    store::{alone, offsets, state},
     supervise::{Supervisor, SupervisorError},
     sync::Cuts,
     tasks::{
@@ -282,6 +282,7 @@ impl<S: Supervisor> Reconciler<S> {
                 report.warnings.extend(self.supervisor.warnings(name));
                 report.warnings.extend(offsets::warning(&instance.launch, self.account));
                 report.warnings.extend(resend::warnings(&instance.launch));
+                report.warnings.extend(alone::warning(&instance.launch));
                 members::tell(&self.admission, &self.channels.agreement.borrow(), instance, &mut report);
                 report.restart_pending = plan.restart_pending.contains(name);
                 report.rollout = turns.turns.get(name).cloned();

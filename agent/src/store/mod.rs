@@ -1,5 +1,6 @@
 //! Reads and writes the stores of this host's brokers, as the brokers' account.
 
+pub mod alone;
 pub mod branches;
 pub mod commit_log;
 pub mod copies;

@@ -1,10 +1,14 @@
-//! Changes the configuration of running brokers, beside the loop: keys that need no restart, and how many members a
-//! sync master waits for. It sends UPDATE_BROKER_CONFIG and reads the result back. A broker that can write its file
-//! rewrites it then, and the loop restores it.
-//!
-//! Nothing is kept on disk: what to change follows from what the broker says it runs with. The rules are in
-//! `rocketmq_agent_domain::{online, sync_policy}`.
+//! Changes the configuration of running brokers, beside the loop: fences, how many members a sync master waits for and
+//! whether it waits for its disk, and keys that need no restart. It sends UPDATE_BROKER_CONFIG and reads the result back.
+//! A broker that can write its file rewrites it then, and the loop restores it.
 
+mod replicas;
+mod writer;
+
+use self::{
+    replicas::Replicas,
+    writer::{Config, Refused, Writer},
+};
 use super::{
     disk_gate, drained,
     probe::{Changed, Service, Services},
@@ -14,7 +18,7 @@ use crate::{
     peers::Peers,
     rocketmq::{
         acl,
-        remoting::{Broker, Client, OnlineConfig, OnlineKey, RemotingError},
+        remoting::{Broker, Client, OnlineKey},
     },
     store::mark,
     sync::RemoteReports,
@@ -26,10 +30,12 @@ use rocketmq_agent_domain::{
         send_fence::{self, is_due, says_so},
     },
     health::{
+        durability::Running,
         facts::{BrokerFacts, MemberFacts, ServiceFacts},
-        sync_policy::{Slave, Track, may_be_cut_off, slave_of},
+        report::HostReport,
+        sync_policy::may_be_cut_off,
     },
-    rocketmq::online::{Due, FENCED, IN_SYNC_REPLICAS, Live, due},
+    rocketmq::online::{Due, FENCED, Live, due},
     vocabulary::{Fact, HostName, InstanceName},
 };
 use std::{
@@ -39,14 +45,9 @@ use std::{
     time::{Duration, Instant},
 };
 use tokio::sync::watch;
-use tracing::{info, warn};
 
 /// The time limit for an answer of a broker.
 const TIMEOUT: Duration = Duration::from_secs(3);
-/// The pause before a change that a broker rejected is tried again. Each try makes the broker write its file.
-const AGAIN: Duration = Duration::from_secs(30);
-/// The pause before a change is tried again that did not reach the broker, or that it did not confirm.
-const SOON: Duration = Duration::from_secs(3);
 
 /// How long a master of a group that elects it reaches nobody before it refuses messages.
 const CUT_OFF: Duration = Duration::from_secs(10);
@@ -93,18 +94,15 @@ pub fn spawn(
 #[derive(Debug, Default)]
 struct Known {
     pid: u32,
-    slaves: Track,
+    replicas: Replicas,
     /// The wanted keys when the broker last ran with all of them.
     taken: Option<Live>,
-    /// How many members it was last seen to wait for.
-    waits_for: Option<u32>,
     introductions: Introductions,
     /// The controllers last counted other members as in sync, so sends wait for them.
     waits_for_members: bool,
     /// Since when it reaches neither a controller nor another member.
     cut_off: Option<Instant>,
-    /// The change that it rejected, and when to try again.
-    refused: Option<(OnlineConfig, Instant)>,
+    refused: Refused,
 }
 
 impl Known {
@@ -120,6 +118,32 @@ impl Known {
             return false;
         }
         self.cut_off.get_or_insert_with(Instant::now).elapsed() >= CUT_OFF && self.waits_for_members
+    }
+}
+
+/// What one round of the probe found of a broker that tells its configuration.
+struct Look<'l> {
+    /// The time, by a clock that never goes back.
+    now: Duration,
+    instance: &'l Instance,
+    expected: &'l ExpectedBroker,
+    facts: &'l BrokerFacts,
+    config: &'l Config,
+    /// The answers of the other agents, if they matter.
+    hosts: &'l BTreeMap<HostName, Fact<HostReport>>,
+    /// This host hears no majority of three or more config hosts.
+    is_in_minority: bool,
+}
+
+impl Look<'_> {
+    fn name(&self) -> &InstanceName {
+        &self.instance.launch.instance
+    }
+
+    /// A broker of another release waits for its restart. It may only seem to accept this release's keys.
+    fn is_of_release(&self) -> bool {
+        let release = format!("V{}", self.instance.version.to_string().replace('.', "_"));
+        self.facts.runtime.known().is_some_and(|runtime| runtime.version.starts_with(&release))
     }
 }
 
@@ -163,132 +187,71 @@ impl Task {
             Some((instance, instance.broker.as_ref()?, *pid, &**facts))
         });
         let brokers: Vec<(&Instance, &ExpectedBroker, u32, &BrokerFacts)> = brokers.collect();
-        // Whether an agent will bring a slave back matters only while the slave is away.
-        let is_away = |(_, expected, _, facts): &(_, &ExpectedBroker, _, &BrokerFacts)| {
-            expected.replicas == Some(SyncPolicy::Available) && facts.lacks_connection()
-        };
-        let hosts = if brokers.iter().any(is_away) { self.peers.others().await } else { BTreeMap::new() };
-        let is_cut_off = may_be_cut_off(&desired.host, &goal.config_hosts, &hosts);
+        let asks = brokers.iter().any(|(_, expected, _, facts)| needs_hosts(goal, expected, facts));
+        let hosts = if asks { self.peers.others().await } else { BTreeMap::new() };
+        let is_in_minority = asks && may_be_cut_off(&desired.host, &goal.config_hosts, &hosts);
         for (instance, expected, pid, facts) in brokers {
             let name = &instance.launch.instance;
-            let release = format!("V{}", instance.version.to_string().replace('.', "_"));
             let known = self.known.entry(name.clone()).or_insert_with(|| Known { pid, ..Known::default() });
             let Fact::Known(config) = &facts.config else {
-                // An unknown state is no reason to change anything, now or later.
-                known.slaves = Track::default();
+                known.replicas.forget();
                 continue;
             };
-            let mut change = OnlineConfig::default();
+            let now = self.began.elapsed();
+            let look = Look { now, instance, expected, facts, config, hosts: &hosts, is_in_minority };
+            let is_stuck = known.is_stuck(facts.members.as_ref());
             let broker = Broker::new(&self.client, instance.address.to_string(), TIMEOUT);
-            // A broker of another release waits for its restart. It may only seem to accept this release's keys.
-            let is_of_release = facts.runtime.known().is_some_and(|runtime| runtime.version.starts_with(&release));
-            match due(&expected.live, config, known.taken.as_ref()) {
-                Due::Nothing => known.taken = Some(expected.live.clone()),
-                Due::Set(keys) if is_of_release => change = keys,
-                Due::Set(_) | Due::Drifted => {}
-            }
-            let before = says_so(config);
-            // The next start drops messages that were stored behind a gap.
-            let has_gap = facts.runtime.known().is_none_or(|runtime| runtime.gap.is_some());
-            let is_fenced = is_due(instance, disk_gate::used(instance), || before)
-                || before && has_gap
-                || known.is_stuck(facts.members.as_ref())
-                || mark::settles_until(instance).is_some();
-            // Leave a value alone that somebody else has set.
-            if before != is_fenced && (before || config.get(send_fence::KEY.name()).is_some_and(|value| value == "0")) {
-                // Both values are valid.
-                let _ = change.set(send_fence::KEY, if is_fenced { FENCED } else { "0" });
-            }
-            if is_of_release && known.introductions.is_due(is_missed(expected, facts), Instant::now()) {
-                introduce(&broker, name).await;
-            }
-            let slaves = expected.partners.iter().zip(&facts.pairs).map(|(partner, pair)| {
-                let host = hosts.get(&partner.host).and_then(Fact::known);
-                match slave_of(facts, pair, name, host) {
-                    _ if partner.is_drained => Slave::Leaves,
-                    Slave::Away(_) if is_cut_off => Slave::Unknown,
-                    slave => slave,
-                }
-            });
-            let slaves: Vec<Slave> = slaves.collect();
-            if let Some(count) = wait_for(self.began.elapsed(), known, expected, config, name, &slaves) {
-                // 1 to 5 are valid values.
-                let _ = change.set(OnlineKey::InSyncReplicas, &count.to_string());
-            }
-            if drained::is_noted(instance)
-                && let Ok(now) = broker.config().await
-                && let Some(permission) = drained::permission(desired, instance, &now)
-            {
-                // Both values are valid.
-                let _ = change.set(OnlineKey::BrokerPermission, &permission);
-            }
-            if change.is_empty() {
-                known.refused = None;
-            } else if known
-                .refused
-                .as_ref()
-                .is_none_or(|(refused, again)| *refused != change || *again <= Instant::now())
-            {
-                let done = set(&broker, name, &change, &self.changed).await;
-                known.refused = done.err().map(|error| {
-                    let keys = change.body().lines().collect::<Vec<_>>().join(", ");
-                    let again = if matches!(error, RemotingError::NotApplied { .. }) { AGAIN } else { SOON };
-                    warn!(instance = %name, "{name}: {keys} is not taken while it runs: {error}");
-                    (change, Instant::now() + again)
-                });
+            let mut writer = Writer { broker, name, changed: &self.changed, refused: &mut known.refused };
+            fence(desired, &look, is_stuck, &mut writer).await;
+            known.replicas.converge(&look, &mut writer).await;
+            take_keys(&look, &mut known.taken, &mut writer).await;
+            if look.is_of_release() && known.introductions.is_due(is_missed(expected, facts), Instant::now()) {
+                introduce(&writer.broker, name).await;
             }
         }
     }
 }
 
-/// Returns how many members a master should wait for; `None` if it already does.
-fn wait_for(
-    now: Duration,
-    known: &mut Known,
-    expected: &ExpectedBroker,
-    config: &BTreeMap<String, String>,
-    name: &InstanceName,
-    slaves: &[Slave],
-) -> Option<u32> {
-    let policy = expected.replicas?;
-    let (waits_for, in_sync) = (config.get(IN_SYNC_REPLICAS)?.parse().ok()?, expected.in_sync as u32);
-    // Log what the broker reports, not what was set: a change may reach it although its answer is lost.
-    match known.waits_for.replace(waits_for) {
-        before if before != Some(waits_for) && waits_for < in_sync => {
-            warn!(instance = %name, "{name}: sends wait for fewer members than the file says ({IN_SYNC_REPLICAS} = {waits_for})");
+/// Returns whether the answers of the other agents matter for a broker: whether one will bring a slave back, and whether
+/// this host still hears a majority.
+fn needs_hosts(goal: &Goal, expected: &ExpectedBroker, facts: &BrokerFacts) -> bool {
+    let is_lowered =
+        facts.config.known().and_then(Running::of).is_some_and(|it| it.waits_for < expected.in_sync as u32);
+    let does_without = is_lowered || expected.partners.iter().any(|partner| partner.is_drained);
+    expected.replicas == Some(SyncPolicy::Available)
+        && (facts.lacks_connection() || does_without && goal.config_hosts.len() > 2)
+}
+
+/// Sets the keys of the cluster file that need no restart. `taken` holds them as of the last time that it had them all.
+async fn take_keys(look: &Look<'_>, taken: &mut Option<Live>, writer: &mut Writer<'_>) {
+    match due(&look.expected.live, look.config, taken.as_ref()) {
+        Due::Nothing => *taken = Some(look.expected.live.clone()),
+        Due::Set(keys) if look.is_of_release() => {
+            if let Some(mut config) = writer.read().await {
+                writer.set(&mut config, keys.iter()).await;
+            }
         }
-        Some(before) if before < in_sync && waits_for == in_sync => {
-            info!(instance = %name, "{name}: sends wait for its slaves again ({IN_SYNC_REPLICAS} = {waits_for})");
-        }
-        _ => {}
-    }
-    match policy {
-        SyncPolicy::Strict => (waits_for < in_sync).then_some(in_sync),
-        SyncPolicy::Available => known.slaves.look(now, slaves, in_sync, waits_for),
+        Due::Set(_) | Due::Drifted => {}
     }
 }
 
-/// Sets the keys that still differ. The probe may have read them before the last change.
-async fn set(
-    broker: &Broker,
-    name: &InstanceName,
-    change: &OnlineConfig,
-    changed: &Changed,
-) -> Result<(), RemotingError> {
-    let before = broker.config().await?;
-    let value_of = |key: OnlineKey| before.get(key.name()).map(String::as_str).unwrap_or_default();
-    let mut due = OnlineConfig::default();
-    for (key, value) in change.iter().filter(|(key, value)| value_of(*key) != *value) {
-        // The pair comes from another `OnlineConfig`, so it is valid.
-        let _ = due.set(key, value);
+async fn fence(desired: &Desired, look: &Look<'_>, is_stuck: bool, writer: &mut Writer<'_>) {
+    let (instance, before) = (look.instance, says_so(look.config));
+    // The next start drops messages that were stored behind a gap.
+    let has_gap = look.facts.runtime.known().is_none_or(|runtime| runtime.gap.is_some());
+    let is_fenced = is_due(instance, disk_gate::used(instance), || before)
+        || before && has_gap
+        || is_stuck
+        || mark::settles_until(instance).is_some();
+    // Leave a value alone that somebody else has set.
+    let differs =
+        before != is_fenced && (before || look.config.get(send_fence::KEY.name()).is_some_and(|it| it == "0"));
+    if (differs || drained::is_noted(instance))
+        && let Some(mut config) = writer.read().await
+    {
+        let permission = drained::is_noted(instance).then(|| drained::permission(desired, instance, &config)).flatten();
+        let permission = permission.as_deref().map(|value| (OnlineKey::BrokerPermission, value));
+        let refusal = differs.then_some((send_fence::KEY, if is_fenced { FENCED } else { "0" }));
+        writer.set(&mut config, refusal.into_iter().chain(permission)).await;
     }
-    if due.is_empty() {
-        return Ok(());
-    }
-    broker.update_config(&due).await?;
-    changed.notify_one();
-    for (key, value) in due.iter() {
-        info!(instance = %name, "{name}: {key} = {value}, taken while it runs (was {})", value_of(key));
-    }
-    Ok(())
 }

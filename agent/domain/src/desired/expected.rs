@@ -9,7 +9,7 @@ use crate::{
         timeline::{FIRST, Timeline},
     },
     rocketmq::{
-        acl,
+        acl, flush,
         online::{Live, live, unnamed},
     },
     topology::{Host, Topology},
@@ -71,6 +71,8 @@ pub struct ExpectedBroker {
     /// What a sync master does without its slave. `None` for other brokers, and for releases that cannot change this
     /// online.
     pub replicas: Option<SyncPolicy>,
+    /// It starts with SYNC_FLUSH, and the agent switches a master online. `config` does not have these lines.
+    pub manages_flush: bool,
     /// The expected values of the keys that a broker takes without a restart.
     pub live: Live,
     /// The defaults of the other such keys. A different value only causes a warning.
@@ -186,6 +188,7 @@ pub(super) fn broker(
         sync,
         in_sync: topology.in_sync,
         replicas: is_told.then_some(topology.sync),
+        manages_flush: sync && flush::is_left_open(&config),
         live: live(version, &config),
         unnamed: unnamed(version, &config),
         config,

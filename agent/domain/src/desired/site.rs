@@ -14,7 +14,7 @@ use super::{
 };
 use crate::{
     placement::Placement,
-    rocketmq::{acl::PLAIN_ACL, online::live_key},
+    rocketmq::{acl::PLAIN_ACL, flush, online::live_key},
     topology::{Host, Jar, JvmSettings, Topology},
     vocabulary::{InstanceName, Limits, Role, Version, hex},
 };
@@ -110,7 +110,12 @@ impl<'t> Site<'t> {
     /// Returns the instance's configuration file first, then that of its logging.
     fn files(&self, part: &Part, folders: &Folders) -> Vec<RenderedFile> {
         let version = self.version(part);
-        let text = if part.role == Role::Proxy { conf::json(version, &part.lines) } else { conf::text(&part.lines) };
+        let mut text =
+            if part.role == Role::Proxy { conf::json(version, &part.lines) } else { conf::text(&part.lines) };
+        if part.broker.as_ref().is_some_and(|broker| broker.manages_flush) {
+            // These lines are not in the fingerprint, so that a new agent restarts no broker for them.
+            text += &flush::lines();
+        }
         let logback = logback::logback(version, part.role);
         let logback = logback.map(|(file, text)| RenderedFile::new(folders.conf().join(file), text));
         [RenderedFile::new(folders.conf().join(names(part.role).0), text)].into_iter().chain(logback).collect()

@@ -2,7 +2,7 @@
 //! under its own name, id and address.
 
 use super::{
-    Findings, disk,
+    Findings, disk, durability,
     facts::{BrokerFacts, HaConnection, PairFacts, PartnerFacts, Runtime},
     finding,
     in_sync::Lag,
@@ -100,6 +100,9 @@ fn judge_config(expected: &ExpectedBroker, facts: &BrokerFacts, report: &mut Ins
             let values: [(&str, &dyn Display); 3] = [("key", key), ("found", &found), ("wanted", wanted)];
             findings.reasons.push(finding::CONFIG_DIFFERS.with(&values));
         }
+    }
+    if durability::is_exposed(expected, effective) {
+        findings.warnings.push(finding::FLUSH_EXPOSED.with(&[("instance", &report.instance)]));
     }
     for (key, default) in &expected.unnamed {
         if let Some(found) = effective.get(key.name()).filter(|found| *found != default) {

@@ -6,6 +6,7 @@ pub mod cluster;
 mod controller;
 mod disk;
 pub mod drained;
+pub mod durability;
 pub mod facts;
 pub mod finding;
 pub mod forecast;

@@ -13,6 +13,7 @@ use std::{collections::BTreeMap, time::Duration};
 
 mod addresses;
 mod drains;
+mod durability;
 mod replication;
 
 const FILE: &str = r#"

@@ -6,7 +6,7 @@ use crate::{
     language::Text,
     rocketmq::{
         catalogue::{self, File, Standing},
-        properties,
+        flush, properties,
     },
     topology,
     vocabulary::{Version, is_secret},
@@ -51,10 +51,20 @@ pub fn taken_over(by_hand: &[u8], rendered: &str, version: Version) -> BTreeMap<
 }
 
 /// Returns the same as lines of the rendered file; empty if there is nothing to take over.
-pub fn lines(by_hand: &[u8], rendered: &str, version: Version) -> String {
+fn lines(by_hand: &[u8], rendered: &str, version: Version) -> String {
     let taken = taken_over(by_hand, rendered, version);
     let lines: String = taken.iter().map(|(key, value)| properties::line(key, value)).collect();
     if lines.is_empty() { lines } else { format!("{TAKEN_OVER}{lines}") }
+}
+
+/// Returns the rendered file with the lines that are taken over. A flush mode that was chosen by hand replaces the one that
+/// the agent manages.
+pub fn merged(by_hand: &[u8], rendered: &str, version: Version) -> String {
+    let unmanaged = rendered.replace(&flush::lines(), "");
+    let is_managed = flush::is_switchable(&properties::parse(by_hand))
+        || flush::is_left_open(&taken_over(by_hand, &unmanaged, version));
+    let rendered = if is_managed { rendered } else { &unmanaged };
+    format!("{rendered}{}", lines(by_hand, rendered, version))
 }
 
 /// Returns whether a line changes anything: RocketMQ has the key with another default, and the key does not follow from
@@ -160,6 +170,14 @@ mod tests {
         assert_eq!(foreign("mappedFileSizeCommitLog=1048576\n", mib), None, "it is taken over");
         assert_eq!(foreign("mapedFileSizeCommitLog=104857600\n", gib), None, "no release reads it since 4.5.0");
         assert_eq!(foreign("mappedFileSizeCommitLog=1048576\n", [None; 2]), None, "there is nothing to load");
+    }
+
+    #[test]
+    fn a_flush_mode_that_was_chosen_by_hand_is_not_managed() {
+        let merged = |by_hand: &str| properties::parse(merged(by_hand.as_bytes(), &flush::lines(), V5).as_bytes());
+        assert!(flush::is_switchable(&merged("flushDiskType=ASYNC_FLUSH\n")), "the default is no choice");
+        assert_eq!(merged("flushDiskType=SYNC_FLUSH\n"), properties::parse(b"flushDiskType=SYNC_FLUSH"));
+        assert_eq!(merged("transientStorePoolEnable=true\n"), properties::parse(b"transientStorePoolEnable=true"));
     }
 
     #[test]

@@ -30,7 +30,7 @@ use rocketmq_agent_domain::{
         hang::Others,
         lag::LagClock,
     },
-    rocketmq::online::PERMISSION,
+    rocketmq::{flush, online::PERMISSION},
     vocabulary::{Fact, HostName, InstanceName, Role},
 };
 use std::{
@@ -40,6 +40,9 @@ use std::{
 
 /// The configuration is read back at least this often, because anybody can change it online.
 const CONFIG_EVERY: Duration = Duration::from_secs(30);
+
+/// Keys that the agent reads although the cluster file need not set them.
+const WATCHED: [&str; 6] = [PERMISSION, HA_HEARTBEAT, send_fence::KEY.name(), flush::KEY, flush::MARKER, flush::POOL];
 
 /// The configuration that a process was last seen to run with.
 struct ReadBack {
@@ -130,6 +133,11 @@ impl Asker {
         (services, has_master(views, &desired.cluster))
     }
 
+    /// Makes the next round read every configuration again.
+    pub(super) fn forget_configs(&mut self) {
+        self.configs.clear();
+    }
+
     /// Adds the facts that need more than one round, such as trends.
     fn note(&mut self, instance: &Instance, expected: &ExpectedBroker, facts: &mut BrokerFacts) {
         let name = &instance.launch.instance;
@@ -218,7 +226,7 @@ impl Asker {
                     Ok(config) => {
                         let live: BTreeSet<&str> = expected.live.keys().map(|key| key.name()).collect();
                         let is_ours = |key: &String| {
-                            [PERMISSION, HA_HEARTBEAT, send_fence::KEY.name()].contains(&key.as_str())
+                            WATCHED.contains(&key.as_str())
                                 || expected.config.contains_key(key)
                                 || live.contains(key.as_str())
                         };

@@ -102,7 +102,7 @@ async fn probe(
         tokio::select! {
             changed = pids.changed() => if changed.is_err() { return },
             changed = desired.changed() => if changed.is_err() { return },
-            () = changed.notified() => {}
+            () = changed.notified() => asker.forget_configs(),
             () = time::sleep(if settled { LATER } else { SOON }) => {}
         }
     }

@@ -4,6 +4,10 @@ use super::{Meaning, meaning, meanings};
 use crate::language::Text;
 
 meanings! {
+    "acknowledged-alone":
+        "The master has acknowledged messages that no slave has yet." => "主节点确认了还没有任何从节点拥有的消息。",
+        "They are lost with its disk, or if its slave is promoted. The warning survives restarts and reboots." => "如果它的磁盘丢失，或它的从节点被提升，这些消息就会丢失。重启之后这个警告仍然保留。",
+        "Bring the master and its slave back. The warning ends when a slave has caught up." => "让主节点和从节点都恢复运行。从节点追上之后警告就会消失。";
     "address-lost":
         "The host no longer has the address with which its broker was started." => "主机的地址已不是启动 broker 时用的那个。",
         "Neither clients nor the slave can reach the broker until it restarts." => "在重启之前，客户端和从节点都找不到这个 broker。",
@@ -56,6 +60,10 @@ meanings! {
         "The host is drained, and its master still has its write permission." => "主机已在维护中，而它的主节点仍有写权限。",
         "Load balancers get 10 s to leave the host first. Clients still send to the master." => "负载均衡器先有 10 秒离开这台主机。客户端仍在向这个主节点发送。",
         "Do not switch the host off yet. If this lasts, `journalctl -u rocketmq-agent` says why the broker rejects the change." => "先不要关闭主机。如果一直如此，`journalctl -u rocketmq-agent` 会说明 broker 为什么拒绝这个更改。";
+    "flush-exposed":
+        "The broker was started with ASYNC_FLUSH, by an earlier agent or by hand. RocketMQ cannot switch such a process to SYNC_FLUSH." => "这个 broker 是由较早的 agent 或手工用 ASYNC_FLUSH 启动的。RocketMQ 无法把这样的进程切换到 SYNC_FLUSH。",
+        "While a master acknowledges alone, a power loss loses its newest messages. A slave flushes up to 10 s late." => "主节点独自确认期间，断电会丢失它最新的消息。从节点最多晚 10 秒才写入磁盘。",
+        "Run `rocketmq-agent restart INSTANCE` on its host. Any other restart helps too." => "在它的主机上运行 `rocketmq-agent restart INSTANCE`。其他原因的重启同样有效。";
     "group-leaves":
         "An operator removes the broker group from the cluster (`group remove`)." => "有人正在从集群中移除这个 broker 组（`group remove`）。",
         "Clients send nothing to it any more. Its messages can be read until its brokers stop." => "客户端不再向它发送。在它的 broker 停止之前，它的消息都可以读取。",

@@ -86,6 +86,21 @@ findings! {
         "bring its slaves back; once they have caught up, sends wait for them again (broker.sync = \"available\")"
         => "消息在 {count} 个成员上就确认发送（{key} = {count}），少于 cluster.in_sync 的要求",
         "让从节点回来；从节点追上后，发送又会等它们（broker.sync = \"available\"）";
+    ACKNOWLEDGED_ALONE: "acknowledged-alone",
+        "it has acknowledged messages without a slave since {since}, from offset {offset} on; only its own disk has them",
+        "keep its store, and bring it and its slave back"
+        => "从 {since} 起（偏移 {offset} 之后），它不等从节点就确认了消息；这些消息只在它自己的磁盘上",
+        "保留它的存储，并让它和从节点都恢复运行";
+    ACKNOWLEDGED_UNFLUSHED: "acknowledged-alone",
+        "it has acknowledged messages without a slave since {since}, from offset {offset} on, and did not wait for its disk; a power loss loses the newest ones",
+        "keep its store, and bring it and its slave back"
+        => "从 {since} 起（偏移 {offset} 之后），它不等从节点、也不等磁盘就确认了消息；断电会丢失最新的消息",
+        "保留它的存储，并让它和从节点都恢复运行";
+    FLUSH_EXPOSED: "flush-exposed",
+        "it was started with ASYNC_FLUSH, so a power loss can lose acknowledged messages that only it has; a restart is pending",
+        "run `rocketmq-agent restart {instance}` on its host. The agent does not restart it for this alone"
+        => "它是用 ASYNC_FLUSH 启动的，断电可能丢失只在它这里的已确认消息；有待重启",
+        "在它的主机上运行 `rocketmq-agent restart {instance}`。agent 不会只为此重启它";
     SYNC_STRICT: "sync-strict",
         "no send to it returns SEND_OK until its slave is back (broker.sync = \"strict\")", ""
         => "从节点回来之前，发给它的消息都得不到 SEND_OK（broker.sync = \"strict\"）", "";

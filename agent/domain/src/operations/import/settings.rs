@@ -3,7 +3,7 @@
 use super::{found::Running, put};
 use crate::{
     observed::adoption::is_set,
-    rocketmq::acl,
+    rocketmq::{acl, flush},
     vocabulary::{Role, Version, is_secret},
 };
 use std::collections::BTreeMap;
@@ -47,11 +47,12 @@ fn serves_metrics(broker: &Running) -> bool {
 }
 
 /// Returns the keys that somebody set. Keys of access control are left out, because it has its own table. So are
-/// secrets, because others can read the file.
+/// secrets, because others can read the file, and a flush mode that an agent manages.
 fn set(broker: &Running, version: Version) -> Config {
     let keys = broker.config.iter().map(|(key, value)| (key.clone(), value.trim().to_owned()));
     let is_of_acl = |key: &str| is_secret(key) || acl::derived_key(key).is_some();
-    keys.filter(|(key, value)| !is_of_acl(key) && is_set(key, value, version)).collect()
+    let is_managed = |key: &str| key == flush::KEY && flush::is_switchable(&broker.config);
+    keys.filter(|(key, value)| !is_of_acl(key) && !is_managed(key) && is_set(key, value, version)).collect()
 }
 
 /// Writes keys as a person would: numbers and flags without quotes.

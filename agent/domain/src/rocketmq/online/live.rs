@@ -36,7 +36,9 @@ pub fn live_key(version: Version, name: &str) -> Option<OnlineKey> {
         OnlineKey::NamesrvAddr => version >= Version::new(4, 9, 4),
         // `true` needs the topic TBW102, which a broker creates only at its start.
         OnlineKey::AutoCreateTopicEnable => false,
-        // Reserved for the roll-out, for a full disk and for the sync policy. A file cannot set them, or only through
+        // A broker chooses its flush thread at its start.
+        OnlineKey::FlushDiskType => false,
+        // Reserved for fences and for the sync policy. A file cannot set them, or only through
         // its mode.
         OnlineKey::BrokerPermission
         | OnlineKey::StartAcceptSendRequestTimeStamp
@@ -67,6 +69,7 @@ fn default_of(key: OnlineKey) -> Option<&'static str> {
         OnlineKey::HaMaxGapNotInSync | OnlineKey::HaSlaveFallbehindMax => "268435456",
         OnlineKey::NamesrvAddr
         | OnlineKey::AutoCreateTopicEnable
+        | OnlineKey::FlushDiskType
         | OnlineKey::BrokerPermission
         | OnlineKey::StartAcceptSendRequestTimeStamp
         | OnlineKey::InSyncReplicas

@@ -67,10 +67,12 @@ pub enum OnlineKey {
     StartAcceptSendRequestTimeStamp,
     /// The NameServers, `ip:port` separated by `;`. From 4.9.4 on, a broker reads the key again every two minutes.
     NamesrvAddr,
+    /// Whether sends wait for the disk. Only a broker that [`super::flush::is_switchable`] may get it.
+    FlushDiskType,
 }
 
 impl OnlineKey {
-    pub const ALL: [Self; 23] = [
+    pub const ALL: [Self; 24] = [
         Self::FileReservedTime,
         Self::DeleteWhen,
         Self::DiskMaxUsedSpaceRatio,
@@ -94,6 +96,7 @@ impl OnlineKey {
         Self::TraceOn,
         Self::StartAcceptSendRequestTimeStamp,
         Self::NamesrvAddr,
+        Self::FlushDiskType,
     ];
 
     /// The key in broker.conf.
@@ -122,6 +125,7 @@ impl OnlineKey {
             Self::TraceOn => "traceOn",
             Self::StartAcceptSendRequestTimeStamp => "startAcceptSendRequestTimeStamp",
             Self::NamesrvAddr => "namesrvAddr",
+            Self::FlushDiskType => "flushDiskType",
         }
     }
 
@@ -148,6 +152,9 @@ impl OnlineKey {
                 (["0", FENCED].contains(&value).then(|| value.to_owned()), "0, or what the agent holds sends back with")
             }
             Self::AutoCreateSubscriptionGroup | Self::SlaveReadEnable | Self::TraceOn => (flag(), "true or false"),
+            Self::FlushDiskType => {
+                (matches!(value, "SYNC_FLUSH" | "ASYNC_FLUSH").then(|| value.to_owned()), "SYNC_FLUSH or ASYNC_FLUSH")
+            }
             Self::NamesrvAddr => {
                 let is_list = value.split(';').all(|address| address.parse::<SocketAddr>().is_ok());
                 (is_list.then(|| value.to_owned()), "addresses with ports, as in 10.0.0.1:9876;10.0.0.2:9876")
