@@ -26,7 +26,11 @@ GRPC_VERSION := 5.0.8
 GRPC_CLIENT := $(DIST)/grpc-client/GrpcClient.class
 GO_CLIENT := $(DIST)/go-client
 CLIENTS := $(VERSIONS:%=$(DIST)/client-%/Client.class)
+WORKLOADS := $(VERSIONS:%=$(DIST)/client-%/Workload.class)
 MORE_CLIENTS := $(MORE_VERSIONS:%=$(DIST)/client-%/Client.class)
+
+# The released commit whose clusters must survive an upgrade.
+RELEASED := de5c657e
 
 # The releases whose configuration keys are checked in: the first, the last and those most met of each line.
 CATALOGUED := 4.5.2 4.7.0 4.9.4 4.9.7 5.1.4 5.3.3 5.5.0 5.5.1
@@ -40,7 +44,7 @@ QUICK := $(filter-out catalogue cluster hosts sources,$(sort \
 WAIT := http refusals sync
 
 .PHONY: help page docs setup build release distribution client catalogue lint quick fuzz sim sources monitoring cluster $(CLAIMS) \
-	$(BUILDS) $(HALVES) rollout-claims hosts-claims hosts hosts-tools more soak test test-all demo clean-demo bench packaging-tools deb rpm packages-check
+	$(BUILDS) $(HALVES) rollout-claims hosts-claims hosts hosts-tools released more soak test test-all demo clean-demo bench packaging-tools deb rpm packages-check
 
 help: ## This list
 	@awk -F ':.*## ' '/^[a-z-]+:.*## / { printf "  %-15s %s\n", $$1, $$2 }' $(firstword $(MAKEFILE_LIST))
@@ -101,13 +105,16 @@ page: setup ## The status page in a real Chromium, and the API against its descr
 distribution: setup ## RocketMQ zips of all tested versions, from Maven Central: target/rocketmq
 	@for version in $(VERSIONS) 5.5.1; do tests/rocketmq/make-distribution.sh $$version; done
 
-client: distribution $(CLIENTS) $(GRPC_CLIENT) ## The Java test client against each version: target/rocketmq/client-VERSION
+client: distribution $(CLIENTS) $(WORKLOADS) $(GRPC_CLIENT) ## The Java test client against each version: target/rocketmq/client-VERSION
 
 # Holds Client.class and the jars it was compiled against: java -cp 'FOLDER/lib/*:FOLDER' Client ...
 $(CLIENTS) $(MORE_CLIENTS): $(DIST)/client-%/Client.class: tests/java/Client.java $(DIST)/rocketmq-all-%-bin-release.zip
 	rm -rf $(@D) && mkdir -p $(@D)
 	unzip -q -j $(word 2,$^) '*/lib/*.jar' -d $(@D)/lib
 	javac -nowarn -cp '$(@D)/lib/*' -d $(@D) $<
+
+$(WORKLOADS): $(DIST)/client-%/Workload.class: tests/java/Workload.java tests/java/Throughput.java $(DIST)/client-%/Client.class
+	javac -nowarn -cp '$(@D)/lib/*' -d $(@D) $(filter %.java,$^)
 
 $(GRPC_CLIENT): tests/java/GrpcClient.java
 	rm -rf $(@D) && mkdir -p $(@D)/lib
@@ -155,15 +162,25 @@ rollout-after-hosts:
 	@failed=0; $(MAKE) --no-print-directory hosts-claims || failed=1; $(MAKE) --no-print-directory rollout-claims || failed=1; \
 	exit $$failed
 
-more: hosts-tools $(MORE_CLIENTS) $(GO_CLIENT) ## Clusters and hosts that take too long for `make test`: more releases, modes, distributions, slow stories
+released: target/packages/$(RELEASED)/built ## The package of the last release, from this repository's history
+
+target/packages/$(RELEASED)/built:
+	@tests/setup.sh deb
+	rm -rf $(@D) && mkdir -p $(@D)/tree
+	git archive $(RELEASED) | tar -x -C $(@D)/tree
+	SOURCE_DATE_EPOCH=$$(git log -1 --format=%ct $(RELEASED)) PACKAGE_PROFILE=dev \
+		PACKAGING_TOOLS=$${PACKAGING_TOOLS:-$(abspath target/tools)} $(@D)/tree/packaging/build.sh deb
+	mv $(@D)/tree/target/packages/*.deb $(@D)
+	rm -rf $(@D)/tree && touch $@
+
+more: hosts-tools released $(MORE_CLIENTS) $(GO_CLIENT) ## Clusters and hosts that take too long for `make test`: more releases, modes, distributions, slow stories
 	tests/hosts/roots.sh
 	@$(MAKE) --no-print-directory page
 	cargo test --test cluster -- --more $(if $(RESUME),--resume)
 	tests/hosts/run.sh --more $(if $(RESUME),--resume)
 
-soak: hosts-tools ## Losses of power under load, SOAK=20 of them, and longer stories of such losses
-	tests/hosts/roots.sh
-	SOAK=$(or $(SOAK),20) tests/hosts/run.sh --soak $(if $(RESUME),--resume)
+soak: hosts-tools ## Losses of power at random moments under load, SOAK=50 of them; the same ones again: SEED=n
+	SOAK=$(or $(SOAK),50) tests/hosts/run.sh --soak $(if $(RESUME),--resume)
 
 # What the claims run on, and the tests themselves: the one waits for downloads, the other for a single core at its end.
 real-things:

@@ -11,10 +11,10 @@ use std::{fs, time::Duration, time::Instant};
 
 const TIMEOUT: Duration = Duration::from_secs(5);
 
-/// Returns the cluster file with acting slaves, and masters that go on without their slaves.
+/// Returns the cluster file with acting slaves.
 fn acting(lab: &Lab) -> String {
     let text = fs::read_to_string(lab.cluster_file()).unwrap();
-    let text = text.replace("sync = \"strict\"\n", "sync = \"available\"\nacting = true\n");
+    let text = text.replacen("[broker]\n", "[broker]\nacting = true\n", 1);
     text.replace(NO_TIMERS, "") + "[rollout]\nrestart = \"auto\"\n"
 }
 

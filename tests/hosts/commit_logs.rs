@@ -5,6 +5,7 @@ use crate::{lab::Lab, real::poll, vm::DATA};
 use std::{
     fs::{self, File},
     io::{self, Read, Seek, SeekFrom},
+    os::unix::fs::FileExt,
     path::PathBuf,
     time::Duration,
 };
@@ -13,6 +14,8 @@ use std::{
 pub const GROUPS: [&str; 2] = ["broker-a", "broker-b"];
 /// Number of bytes to read at once.
 const CHUNK: u64 = 256 << 10;
+/// The second field of a message (`MessageDecoder.MESSAGE_MAGIC_CODE`).
+const MESSAGE_MAGIC: [u8; 4] = 0xDAA3_20A7_u32.to_be_bytes();
 
 /// The commit log of a member.
 #[derive(Clone)]
@@ -95,6 +98,30 @@ impl Log {
             }
         }
         at
+    }
+
+    /// Returns the offset of the first of its last `count` messages. It reads no more of a file than its messages.
+    pub fn start_of_last(&self, count: usize) -> u64 {
+        let mut starts = Vec::new();
+        for (start, file) in self.files() {
+            let (file, mut at, mut head) = (File::open(file).unwrap(), 0, [0; 8]);
+            while file.read_exact_at(&mut head, at).is_ok() && head[4..] == MESSAGE_MAGIC {
+                starts.push(start + at);
+                at += u64::from(u32::from_be_bytes(head[..4].try_into().unwrap()));
+            }
+        }
+        starts[starts.len().saturating_sub(count)]
+    }
+
+    /// Clears everything from this offset on, as if it had not reached the disk. The host must be off.
+    pub fn cut(&self, from: u64) {
+        for (start, file) in self.files() {
+            let file = File::options().write(true).open(file).unwrap();
+            let length = file.metadata().unwrap().len();
+            file.set_len(from.saturating_sub(start).min(length)).unwrap();
+            file.set_len(length).unwrap();
+            file.sync_all().unwrap();
+        }
     }
 
     /// Returns its bytes between two offsets.

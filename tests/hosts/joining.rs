@@ -39,8 +39,9 @@ fn init(lab: &Lab) -> String {
         vm1.copy_in(&zip(lab.version), RELEASE);
     }
     let hosts = lab.vms.iter().map(|vm| format!("--host {}={}", vm.name, vm.address)).collect::<Vec<_>>().join(" ");
-    let said =
-        vm1.ok(&["sh", "-c", &format!("rocketmq-agent init {hosts} --release {RELEASE} --version {}", lab.version)]);
+    let mode = if lab.mode == "2m-2s-sync" { String::new() } else { format!("--mode {}", lab.mode) };
+    let command = format!("rocketmq-agent init {hosts} --release {RELEASE} --version {} {mode}", lab.version);
+    let said = vm1.ok(&["sh", "-c", &command]);
     assert_eq!(vm1.property("rocketmq-agent", "ActiveState"), "active");
     let line = said.lines().skip_while(|line| *line != "run this on vm2 within an hour:").nth(1);
     line.unwrap_or_else(|| panic!("{said}")).trim().to_owned()

@@ -1,8 +1,17 @@
 //! The hosts of a test on this machine, and the network switch between them.
 
-use crate::real::{DATA_KEY, IDLE, NO_TIMERS, RunningCluster, SHORT_LIVED, runner::Cluster, with_idle_brokers, zip};
+use crate::real::{
+    DATA_KEY, IDLE, LONG, NO_TIMERS, RunningCluster, SHORT_LIVED, poll, runner::Cluster, with_broker_options,
+    with_idle_brokers, zip,
+};
 use crate::vm::{self, Vm, run};
-use std::{fs, net::Ipv4Addr, ops::Deref, path::PathBuf};
+use rocketmq_agent_domain::vocabulary::Role;
+use std::{
+    fs,
+    net::Ipv4Addr,
+    ops::Deref,
+    path::{Path, PathBuf},
+};
 
 /// The name of the network bridge. This machine has an address on it too.
 pub const SWITCH: &str = "switch";
@@ -17,6 +26,9 @@ pub fn run_id() -> String {
 pub struct Lab {
     pub vms: Vec<Vm>,
     debian: String,
+    pub mode: String,
+    /// The package that the hosts get, if it is not the one of this tree.
+    release: Option<PathBuf>,
     cluster: RunningCluster,
 }
 
@@ -41,10 +53,6 @@ impl Lab {
              [namesrv]\nheap = \"128M\"\n{SHORT_LIVED}[broker]\nheap = \"256M\"\n{SHORT_LIVED}{}",
             with_idle_brokers(SMALL, version)
         );
-        if mode == "2m-2s-sync" {
-            // No master may acknowledge messages alone, however long a test stops its slave.
-            text = text.replace("[broker]\n", "[broker]\nsync = \"strict\"\n");
-        }
         let mut vms = Vec::new();
         for (name, last) in names.iter().zip(1..) {
             let address = Ipv4Addr::new(10, 77, 0, last);
@@ -56,7 +64,39 @@ impl Lab {
         let hosts = vms.iter().map(at(9877)).collect();
         let namesrvs = vms.iter().map(at(9876)).map(|(_, address)| address).collect();
         let cluster = RunningCluster::new(version, dir, hosts, namesrvs);
-        Self { vms, debian: debian.to_owned(), cluster }
+        Self { vms, debian: debian.to_owned(), mode: mode.to_owned(), release: None, cluster }
+    }
+
+    /// Creates two hosts with the file that `init` writes. It only adds small heaps, and what makes starts cheap.
+    pub fn of_the_readme(version: &'static str, mode: &str) -> Self {
+        let lab = Self::new("bookworm", version, mode, &["vm1", "vm2"]);
+        lab.edited(|file| file.replace(&SMALL[DATA_KEY.len()..], ""))
+    }
+
+    fn edited(self, edit: impl FnOnce(String) -> String) -> Self {
+        fs::write(self.cluster_file(), edit(fs::read_to_string(self.cluster_file()).unwrap())).unwrap();
+        self
+    }
+
+    /// Installs the package of a released commit, which `make released` has built.
+    pub fn of_release(mut self, commit: &str) -> Self {
+        let found = package_in(&format!("target/packages/{commit}"));
+        self.release = Some(found.unwrap_or_else(|| panic!("the package of {commit} is missing: run `make released`")));
+        self
+    }
+
+    /// Lets the brokers' JVMs use the optimising compiler.
+    pub fn with_optimised_brokers(self) -> Self {
+        self.edited(|file| with_broker_options(&file, &["-Dtls.server.mode=disabled"]))
+    }
+
+    /// Switches the timer wheel on. Without the optimising compiler it would take half a core for each broker.
+    pub fn with_timers(self) -> Self {
+        self.with_optimised_brokers().edited(|file| file.replace(NO_TIMERS, ""))
+    }
+
+    pub fn has_timers(&self) -> bool {
+        self.version.starts_with("5.") && !fs::read_to_string(self.cluster_file()).unwrap().contains(NO_TIMERS)
     }
 
     /// Adds a key for all brokers to the cluster file.
@@ -66,18 +106,16 @@ impl Lab {
         self
     }
 
-    /// Lets sync masters go on without their slaves.
-    pub fn that_go_on_alone(self) -> Self {
-        let file = fs::read_to_string(self.cluster_file()).unwrap();
-        fs::write(self.cluster_file(), file.replace("sync = \"strict\"", "sync = \"available\"")).unwrap();
-        self
+    /// Lets no master acknowledge messages without its slave.
+    pub fn strict(self) -> Self {
+        self.edited(|file| strict(&file))
     }
 
     /// Leaves out the options and keys that make tests cheap, and lets the agents roll changes out.
     pub fn without_shortcuts(self) -> Self {
         let file = fs::read_to_string(self.cluster_file()).unwrap().replace(SHORT_LIVED, "").replace(IDLE, "");
         fs::write(self.cluster_file(), file).unwrap();
-        self.that_go_on_alone().with_sections("[rollout]\nrestart = \"auto\"\n")
+        self.with_sections("[rollout]\nrestart = \"auto\"\n")
     }
 
     /// Lets slaves stand in for lost masters.
@@ -98,11 +136,25 @@ impl Lab {
         self.vms.iter_mut().find(|vm| vm.name == name).unwrap()
     }
 
+    pub fn host(&self, name: &str) -> &Vm {
+        self.vms.iter().find(|vm| vm.name == name).unwrap()
+    }
+
+    /// Promotes a host's member of a group whose master is lost, as soon as the command accepts that.
+    pub fn promote(&self, host: &str, group: &str) {
+        poll(LONG, &format!("{group} of {host} is promoted"), || {
+            let said = self.host(host).exec(&["rocketmq-agent", "group", "promote", group, "--yes", "--accept-loss"]);
+            // Typed again after its commit, the command would swap the roles back.
+            let is_master = || self.instance(host, group).is_ok_and(|it| it.role == Role::Master);
+            if said.status.success() || is_master() { Ok(()) } else { Err(vm::text(&said)) }
+        });
+    }
+
     /// Adds a host with the package installed.
     pub fn another(&mut self, name: &'static str) -> &mut Vm {
         let address = Ipv4Addr::new(10, 77, 0, self.vms.len() as u8 + 1);
         let mut vm = Vm::new(&self.cluster.dir, name, address, &self.debian);
-        install(&mut vm);
+        install(&mut vm, &package());
         self.cluster.hosts.push((name, (address, 9877).into()));
         self.vms.push(vm);
         self.vms.last_mut().unwrap()
@@ -153,7 +205,8 @@ impl Lab {
 
     /// Boots every host, and installs the package.
     pub fn install_package_everywhere(&mut self) {
-        self.vms.iter_mut().for_each(install);
+        let package = self.release.clone().unwrap_or_else(package);
+        self.vms.iter_mut().for_each(|vm| install(vm, &package));
     }
 
     /// Boots and installs every host as the README describes.
@@ -171,10 +224,15 @@ impl Lab {
     }
 }
 
+/// Returns a cluster file in which no master acknowledges messages without its slave.
+pub fn strict(file: &str) -> String {
+    file.replacen("[broker]\n", "[broker]\nsync = \"strict\"\n", 1)
+}
+
 /// Boots a host and installs the package.
-fn install(vm: &mut Vm) {
+fn install(vm: &mut Vm, package: &Path) {
     vm.boot();
-    vm.copy_in(&package(), "root/rocketmq-agent.deb");
+    vm.copy_in(package, "root/rocketmq-agent.deb");
     let said = vm.ok(&["dpkg", "-i", "/root/rocketmq-agent.deb"]);
     assert!(said.contains("systemctl enable --now rocketmq-agent"), "{said}");
     assert!(!vm.exec(&["systemctl", "is-active", "rocketmq-agent"]).status.success(), "installing started it");
@@ -192,7 +250,11 @@ pub fn next_package() -> PathBuf {
 
 /// Returns the package of an earlier release if there is one.
 pub fn earlier_package() -> Option<PathBuf> {
-    let files = fs::read_dir(crate::real::root().join("target/packages/old")).ok()?;
+    package_in("target/packages/old")
+}
+
+fn package_in(folder: &str) -> Option<PathBuf> {
+    let files = fs::read_dir(crate::real::root().join(folder)).ok()?;
     files.flatten().map(|entry| entry.path()).find(|path| path.extension().is_some_and(|end| end == "deb"))
 }
 

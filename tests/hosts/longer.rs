@@ -1,9 +1,9 @@
-//! The suites of `make more` and `make soak`.
+//! The suites of `make more`, beside those of two faults.
 
 use super::*;
 
-/// Suites that take too long for `make test`. Selected by `--more`.
-pub fn more() -> Vec<Suite<Lab>> {
+/// Other releases, modes and distributions, and slow stories.
+pub fn stories() -> Vec<Suite<Lab>> {
     vec![
         Suite {
             name: "slow",
@@ -82,7 +82,7 @@ pub fn more() -> Vec<Suite<Lab>> {
         },
         Suite {
             name: "third-host",
-            lab: || Lab::new("bookworm", "5.5.0", "2m-2s-sync", &["vm1", "vm2"]).that_go_on_alone(),
+            lab: || Lab::new("bookworm", "5.5.0", "2m-2s-sync", &["vm1", "vm2"]),
             claims: claims![Lab:
                 bring_up::the_package_and_one_file_bring_up_four_brokers_in_sync,
                 growth::clients_find_a_new_host_only_when_it_has_routes_and_topics,
@@ -133,7 +133,7 @@ pub fn more() -> Vec<Suite<Lab>> {
         },
         Suite {
             name: "given-up",
-            lab: || Lab::new("bookworm", "5.5.0", "2m-2s-sync", &["vm1", "vm2"]).that_go_on_alone(),
+            lab: || Lab::new("bookworm", "5.5.0", "2m-2s-sync", &["vm1", "vm2"]),
             claims: claims![Lab:
                 bring_up::the_package_and_one_file_bring_up_four_brokers_in_sync,
                 given_up::limits_of_the_brokers_hold_at_once_and_restart_nothing,
@@ -186,12 +186,17 @@ pub fn more() -> Vec<Suite<Lab>> {
     ]
 }
 
-/// Suites that take too long for `make test`, mainly power losses. Selected by `--soak`.
-pub fn soak() -> Vec<Suite<Lab>> {
+/// Masters that flush late lose long tails. With `strict`, their slaves have every acknowledged message of these.
+fn flushing_late() -> Lab {
+    Lab::new("bookworm", "5.5.0", "2m-2s-sync", &["vm1", "vm2"]).strict().with_key(losses::ASYNC_FLUSH)
+}
+
+/// Repairs after power losses, attacks, and earlier packages.
+pub fn repairs() -> Vec<Suite<Lab>> {
     vec![
         Suite {
             name: "losses",
-            lab: || Lab::new("bookworm", "5.5.0", "2m-2s-sync", &["vm1", "vm2"]),
+            lab: flushing_late,
             claims: claims![Lab:
                 bring_up::the_package_and_one_file_bring_up_four_brokers_in_sync,
                 power::what_was_acknowledged_survives_hosts_that_lose_their_power,
@@ -251,7 +256,7 @@ pub fn soak() -> Vec<Suite<Lab>> {
         },
         Suite {
             name: "losses-of-halves",
-            lab: || Lab::new("bookworm", "5.5.0", "2m-2s-sync", &["vm1", "vm2"]).with_key(losses::LATE_FLUSH),
+            lab: || flushing_late().with_key(losses::LATE_FLUSH),
             claims: claims![Lab:
                 bring_up::the_package_and_one_file_bring_up_four_brokers_in_sync,
                 losses::a_slave_that_ends_in_half_a_message_is_cut_to_its_masters_end,

@@ -1,4 +1,4 @@
-//! Tests power losses that take too long for `make test`. `make soak` runs them.
+//! Tests power losses that take too long for `make test`. `make more` runs them.
 
 use crate::{
     commit_logs::{GROUPS, Log, all_logs_agree},
@@ -20,7 +20,7 @@ use std::{
 /// Length of a commit log file in the lab, in bytes.
 const FILE_BYTES: u64 = 1 << 20;
 /// Offset of the body in a message from an IPv4 host (`MessageDecoder`), in bytes.
-const BODY: u64 = 88;
+pub const BODY: u64 = 88;
 /// The master's host, the group, and the slave's host.
 const PAIRS: [(&str, &str, &str); 2] = [("vm1", GROUPS[0], "vm2"), ("vm2", GROUPS[1], "vm1")];
 
@@ -272,6 +272,8 @@ fn fill_disk(filler: &Path) {
     assert!(file.write_all(&[1; 4096]).is_err(), "there is room still");
 }
 
+/// Lets a power loss cost a log up to half a second, so that there are long tails to repair.
+pub const ASYNC_FLUSH: &str = "flushDiskType = \"ASYNC_FLUSH\"";
 /// The master writes received messages to disk only after a minute.
 pub const LATE_FLUSH: &str = "flushIntervalCommitLog = 60000";
 

@@ -2,10 +2,11 @@
 //!
 //! Needs root. Each run has its own namespaces for network, mounts and processes, which end with it. An argument
 //! selects the claims whose name contains it. `--more` and `--soak` select the longer suites, which `make more` and
-//! `make soak` run. `KEEP=1` keeps the hosts' disks, and `SOAK=n` sets the number of power losses.
+//! `make soak` run. `KEEP=1` keeps the hosts' disks, and `SOAK=n` and `SEED=n` set the power losses.
 #![allow(clippy::disallowed_methods, clippy::unwrap_used, clippy::panic)]
 
 mod acting;
+mod alone;
 mod bench;
 mod boundary;
 mod bring_up;
@@ -21,27 +22,38 @@ mod growth;
 mod in_sync;
 mod joining;
 mod lab;
+mod ledger;
 mod longer;
 mod losses;
 mod losses_elected;
 mod majority;
+mod members;
 mod names;
 mod one_file;
+mod one_master;
 #[path = "../sync/pki.rs"]
 mod pki;
+mod planned;
 mod power;
 mod promoted;
 #[path = "../real/mod.rs"]
 mod real;
 mod refusals;
+mod released;
 mod replaced;
+mod sends;
 mod services;
 mod several;
+mod silence;
+mod soak;
+mod stores;
 mod switchover;
+mod two_faults;
 mod upgraded;
 mod vm;
 mod wake_up;
 mod watcher;
+mod workload;
 
 use lab::Lab;
 use real::runner::{self, Suite, claims};
@@ -120,7 +132,16 @@ fn bench() -> Vec<Suite<Lab>> {
                 bring_up::stopping_the_hosts_leaves_no_abort_file,
             ],
         },
+        two_faults::bench(),
     ]
+}
+
+/// Suites that take too long for `make test`.
+fn more() -> Vec<Suite<Lab>> {
+    [longer::stories, longer::repairs, two_faults::of_power, two_faults::of_members]
+        .iter()
+        .flat_map(|of| of())
+        .collect()
 }
 
 fn main() -> ExitCode {
@@ -143,14 +164,14 @@ fn main() -> ExitCode {
     }
     lab::plug_in_switch();
     // Selected by the suite's name or by part of a claim's name. No test has such a name.
-    let measured = ["bench", "in-sync", "starts_and_kills", "rolling_restart", "restart_beside", "idle_agent"];
+    let measured = ["bench", "in-sync", "sends", "starts_and_kills", "rolling_restart", "restart_beside", "idle_agent"];
     let asked = |wanted: &[&str]| std::env::args().any(|argument| wanted.contains(&&*argument));
     runner::run(
         "hosts",
         match () {
             () if asked(&measured) => bench(),
-            () if asked(&["--soak"]) => longer::soak(),
-            () if asked(&["--more"]) => longer::more(),
+            () if asked(&["--soak"]) => two_faults::soak(),
+            () if asked(&["--more"]) => more(),
             () => suites(),
         },
     )

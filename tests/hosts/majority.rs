@@ -3,7 +3,7 @@
 use crate::{
     commit_logs::logs_agree,
     lab::Lab,
-    one_file::{apply, cut_off, share_a_secret, text},
+    one_file::{cut_off, share_a_secret},
     power::RATE,
     real::{LONG, Sender, poll},
 };
@@ -44,8 +44,6 @@ pub fn a_lost_master_is_followed_by_its_slave_while_two_of_three_decide(lab: &mu
 
 /// Both masters lose their slaves at the same moment. One of them is cut off from all other hosts.
 pub fn a_master_that_is_cut_off_from_most_hosts_acknowledges_nothing_alone(lab: &mut Lab) {
-    let strict = text(lab, 78);
-    apply(&lab.vms[1], &strict.replace("sync = \"strict\"", "sync = \"available\""));
     let lowered = |lab: &Lab, host: &str, group: &str| lab.instance(host, group).map(|it| it.sync_lowered);
     let is_told = |lab: &Lab, host: &'static str, group: &str, wanted: bool| {
         poll(LONG, &format!("{group} waits for its slave: {}", !wanted), || match lowered(lab, host, group)? {
@@ -60,6 +58,5 @@ pub fn a_master_that_is_cut_off_from_most_hosts_acknowledges_nothing_alone(lab: 
     assert_eq!(lowered(lab, "vm1", "broker-a"), Ok(Some(false)));
     cut_off(&lab.vms, false);
     is_told(lab, "vm2", GROUP, false);
-    apply(&lab.vms[1], &strict);
     lab.until_ready();
 }

@@ -9,10 +9,12 @@ use crate::{
 };
 use std::time::Instant;
 
-/// Number of power losses in a normal run.
+/// Number of power losses, for the hosts in turn.
 const TIMES: usize = 2;
 /// Number of messages per second.
 pub const RATE: u32 = 200;
+/// Number of messages that a master loses from the end of its log.
+pub const TAIL: usize = 20;
 
 /// Cuts a host's power and prints how much of its logs had not reached the disk.
 pub fn lose_power(lab: &mut Lab, name: &str) {
@@ -24,6 +26,15 @@ pub fn lose_power(lab: &mut Lab, name: &str) {
         let lost = bytes.len() as u64 - log.keeps(*from, bytes);
         println!("  {name} lost its power, and the last {lost} bytes of {group}");
     }
+}
+
+/// Cuts the power of a master's host, and makes sure that its log lacks the last messages of its slave.
+///
+/// A master whose slave is in sync flushes every 10 ms, so a power loss alone seldom costs it a message. The cut stands
+/// in for those milliseconds on a busier broker.
+pub fn lose_power_and_tail(lab: &mut Lab, host: &str, group: &str, other: &str) {
+    lab.vm(host).power_off();
+    Log::new(lab, host, group).cut(Log::new(lab, other, group).start_of_last(TAIL));
 }
 
 /// Boots these hosts, waits until the cluster is ready, and prints how long that took.
@@ -54,11 +65,10 @@ pub fn under_load(lab: &mut Lab, prefix: &str, size: usize, losses: impl FnOnce(
 }
 
 pub fn what_was_acknowledged_survives_hosts_that_lose_their_power(lab: &mut Lab) {
-    let times = std::env::var("SOAK").map_or(TIMES, |times| times.parse().unwrap());
     under_load(lab, "power", 0, |lab, sender| {
-        for time in 0..times {
+        for time in 0..TIMES {
             let name = ["vm1", "vm2"][time % 2];
-            lose_power(lab, name);
+            lose_power_and_tail(lab, name, GROUPS[time % 2], ["vm2", "vm1"][time % 2]);
             // Messages acknowledged now were stored without the host that is off.
             sender.until_sent(4);
             until_back(lab, &[name]);
@@ -66,7 +76,7 @@ pub fn what_was_acknowledged_survives_hosts_that_lose_their_power(lab: &mut Lab)
             assert!(said.contains("broker-a: ended: the host restarted while it was running"), "{said}");
             sender.until_acknowledged(RATE as usize);
             all_logs_agree(lab);
-            println!("  power loss {} of {times}: {} acknowledged so far", time + 1, sender.acknowledged().0.len());
+            println!("  power loss {} of {TIMES}: {} acknowledged so far", time + 1, sender.acknowledged().0.len());
         }
     });
 }

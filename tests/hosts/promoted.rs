@@ -2,7 +2,7 @@
 
 use crate::{
     commit_logs::{Log, all_logs_agree},
-    lab::Lab,
+    lab::{Lab, strict},
     one_file::{FILE, apply, generation, share_a_secret},
     power::RATE,
     real::{LONG, Sender, poll, until},
@@ -163,9 +163,12 @@ pub fn a_slave_that_lost_its_power_is_promoted_on_a_persons_word_only(lab: &mut 
 pub fn a_drained_host_is_switched_off_and_on_and_no_send_fails(lab: &mut Lab) {
     share_a_secret(lab);
     let drain = ["rocketmq-agent", "host", "drain", "vm2", "--yes", "--keep", "--for", "1h", "-m", "more memory"];
-    let (strict, refused) = (lab.vm("vm1").read(FILE), lab.vm("vm1").exec(&drain));
+    let file = lab.vm("vm1").read(FILE);
+    apply(lab.vm("vm1"), &strict(&file));
+    lab.until_ready();
+    let refused = lab.vm("vm1").exec(&drain);
     assert!(!refused.status.success() && vm::text(&refused).contains("--accept-outage"), "{refused:?}");
-    apply(lab.vm("vm1"), &strict.replace("\"strict\"", "\"available\""));
+    apply(lab.vm("vm1"), &file);
     lab.until_ready();
     let sender = Sender::start_with_defaults(lab, "Kept", "drained", RATE);
     sender.until_acknowledged(2 * RATE as usize);
@@ -185,6 +188,4 @@ pub fn a_drained_host_is_switched_off_and_on_and_no_send_fails(lab: &mut Lab) {
     let acknowledged = sender.stop_all_acknowledged();
     lab.receive_all("Kept", "Drained", &acknowledged);
     all_logs_agree(lab);
-    apply(lab.vm("vm1"), &strict);
-    lab.until_ready();
 }

@@ -156,7 +156,7 @@ pub fn a_slave_that_was_away_for_too_long_copies_all_messages_anew_by_itself(lab
     let file = lab.vm("vm1").read(FILE);
     let every_hour: Vec<String> = (0..24).map(|hour| format!("{hour:02}")).collect();
     let deletes = format!("{DATA_KEY}deleteWhen = \"{}\"\n", every_hour.join(";"));
-    apply(lab.vm("vm1"), &file.replace("\"strict\"", "\"available\"").replacen(DATA_KEY, &deletes, 1));
+    apply(lab.vm("vm1"), &file.replacen(DATA_KEY, &deletes, 1));
     lab.until_ready();
 
     let sender = Sender::start_sized(lab, "Kept", "beyond", RATE, 32 << 10);

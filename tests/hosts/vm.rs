@@ -241,6 +241,12 @@ impl Vm {
         self.nspawn.is_some()
     }
 
+    /// Shuts the host down cleanly.
+    pub fn shut_down(&mut self) {
+        let _ = self.exec(&["systemctl", "poweroff"]);
+        self.until_off();
+    }
+
     /// Reboots the host with systemctl.
     pub fn reboot(&mut self) {
         let _ = self.exec(&["systemctl", "reboot"]);

@@ -165,7 +165,15 @@ impl RunningCluster {
 
     /// Does the same with other NameServers.
     pub fn java_client_of(&self, arguments: &[&str], namesrvs: &str) -> Command {
-        let folder = made(&format!("client-{}", self.version));
+        let mut command = self.java_program("Client");
+        command.args(arguments).args(["--namesrv", namesrvs]);
+        command
+    }
+
+    /// Returns a command that runs a class of tests/java with the official client of this version.
+    pub fn java_program(&self, class: &str) -> Command {
+        let class_file = made(&format!("client-{}/{class}.class", self.version));
+        let folder = class_file.parent().unwrap();
         let mut command = Command::new("java");
         command
             .args(["--add-opens", "java.base/java.nio=ALL-UNNAMED", "-Xmx128m"])
@@ -173,9 +181,9 @@ impl RunningCluster {
             .args(self.java_options)
             .arg("-cp")
             .arg(format!("{0}/lib/*:{0}", folder.display()))
-            .arg("Client")
-            .args(arguments)
-            .args(["--namesrv", namesrvs]);
+            // The client would log below the home folder.
+            .arg(format!("-Duser.home={}", self.dir.display()))
+            .arg(class);
         command
     }
 

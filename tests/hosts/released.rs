@@ -1,0 +1,59 @@
+//! Tests the upgrade of a cluster that a released package has set up. Its brokers were started with ASYNC_FLUSH.
+
+use crate::{
+    commit_logs::{GROUPS, all_logs_agree},
+    lab::{Lab, package},
+    members::{key_of, never},
+    promoted,
+    real::{LONG, poll},
+    workload::{Workload, set_aside},
+};
+use std::time::Duration;
+
+const MEMBERS: [(&str, &str); 4] = [("vm1", GROUPS[0]), ("vm1", GROUPS[1]), ("vm2", GROUPS[0]), ("vm2", GROUPS[1])];
+
+/// Before the upgrade, a promotion leaves a set-aside file, a timeline, and a permit that names the file.
+pub fn a_cluster_of_de5c657e_is_upgraded_under_load_and_no_broker_restarts(lab: &mut Lab) {
+    promoted::a_promoted_slave_has_every_acknowledged_message_of_a_lost_master(lab);
+    promoted::a_master_that_returns_after_a_promotion_follows_and_keeps_what_only_it_had(lab);
+    let mut clients = Workload::start(lab, "released");
+    let timelines = |lab: &Lab| MEMBERS.map(|(host, group)| lab.instance(host, group).unwrap().timeline);
+    let before = (lab.pids(), timelines(lab), set_aside(lab));
+    assert!(!before.2.is_empty(), "no message was set aside");
+    for vm in &lab.vms {
+        vm.copy_in(&package(), "root/rocketmq-agent.deb");
+        vm.ok(&["dpkg", "-i", "/root/rocketmq-agent.deb"]);
+        lab.until_ready();
+        GROUPS.iter().for_each(|group| clients.until_acknowledged_by(group, 200));
+    }
+    never(Duration::from_secs(30), "the cluster is not ready", || !lab.cluster("vm1").is_ok_and(|it| it.ready));
+    let verdict = clients.all_is_delivered(lab);
+    assert!(verdict.failed.is_empty(), "{:?}", verdict.failed);
+    assert_eq!((lab.pids(), timelines(lab), set_aside(lab)), before);
+    lab.until_reason("vm2", GROUPS[1], "tail-set-aside");
+    says_that_its_brokers_are_exposed(lab);
+    never_switches_a_master(lab, &mut clients);
+    clients.all_is_delivered(lab);
+    all_logs_agree(lab);
+}
+
+/// Both masters run on vm1.
+fn says_that_its_brokers_are_exposed(lab: &Lab) {
+    for (host, group) in MEMBERS {
+        poll(LONG, &format!("{group} of {host} is exposed until its restart"), || {
+            let it = lab.instance(host, group)?;
+            let warns = host != "vm1" || it.warnings.iter().any(|warning| warning.what.contains("power"));
+            if it.restart_pending && warns { Ok(()) } else { Err(format!("{:?}", it.warnings)) }
+        });
+    }
+}
+
+/// A broker that was started with ASYNC_FLUSH fails every send after a switch to SYNC_FLUSH.
+fn never_switches_a_master(lab: &Lab, clients: &mut Workload) {
+    clients.tell("resume");
+    lab.host("vm2").ok(&["rocketmq-agent", "stop", GROUPS[0], "--now"]);
+    clients.until_acknowledged_by(GROUPS[0], 500);
+    assert_eq!(key_of(lab, "vm1", GROUPS[0], "flushDiskType").as_deref(), Some("ASYNC_FLUSH"));
+    lab.host("vm2").ok(&["rocketmq-agent", "start", GROUPS[0]]);
+    lab.until_ready();
+}

@@ -1,0 +1,105 @@
+//! Tests a master that has lost the end of its log, and starts while the other host or its agent is silent.
+
+use crate::{
+    commit_logs::{Log, all_logs_agree},
+    lab::Lab,
+    members::{PATIENCE, never, runs_as_master},
+    power::{lose_power_and_tail, until_back},
+    real::{LONG, poll},
+    vm,
+    workload::{Workload, set_aside},
+};
+use std::{collections::BTreeSet, time::Duration};
+
+const GROUP: &str = "broker-a";
+
+/// Checks that the group serves again, has every acknowledged message, and that its members agree.
+pub fn all_is_well(lab: &Lab, mut clients: Workload) {
+    lab.until_ready();
+    clients.tell("resume");
+    clients.until_acknowledged_by(GROUP, 200);
+    clients.all_is_delivered(lab);
+    all_logs_agree(lab);
+}
+
+/// vm1 loses its power, vm2 shuts down with the only copy of the last messages, and vm1 returns first.
+fn return_first(lab: &mut Lab, prefix: &str) -> Workload {
+    let clients = Workload::start(lab, prefix);
+    lose_power_and_tail(lab, "vm1", GROUP, "vm2");
+    lab.vm("vm2").shut_down();
+    lab.vm("vm1").boot();
+    clients
+}
+
+pub fn a_tail_that_only_the_slave_kept_is_delivered_again_without_a_command(lab: &mut Lab) {
+    let before = set_aside(lab);
+    let mut clients = return_first(lab, "fork");
+    poll(LONG, "the master starts", || runs_as_master(lab, "vm1", GROUP).then_some(()).ok_or("not yet".to_owned()));
+    clients.until_acknowledged_by(GROUP, 500);
+    lab.vm("vm2").boot();
+    all_is_well(lab, clients);
+    assert_ne!(set_aside(lab), before, "the slave kept no file with its tail");
+}
+
+pub fn a_strict_master_waits_for_the_tail_that_only_its_slave_kept(lab: &mut Lab) {
+    let clients = return_first(lab, "strict");
+    never(PATIENCE, "the master started without its slave", || runs_as_master(lab, "vm1", GROUP));
+    lab.vm("vm2").boot();
+    all_is_well(lab, clients);
+    assert_eq!(set_aside(lab), BTreeSet::new());
+}
+
+pub fn a_master_takes_its_tail_from_a_slave_whose_agent_is_stopped(lab: &mut Lab) {
+    let before = set_aside(lab);
+    let mut clients = Workload::start(lab, "agentless");
+    lab.vm("vm2").ok(&["systemctl", "stop", "rocketmq-agent"]);
+    lose_power_and_tail(lab, "vm1", GROUP, "vm2");
+    lab.vm("vm1").boot();
+    let (acknowledged, mut pids) = (clients.acknowledged_by(GROUP), BTreeSet::new());
+    poll(LONG + PATIENCE, "the master acknowledges sends", || {
+        pids.extend(lab.instance("vm1", GROUP)?.pid);
+        assert!(pids.len() <= 1, "the master started more than once: {pids:?}");
+        let more = clients.acknowledged_by(GROUP) - acknowledged;
+        if more >= 1000 { Ok(()) } else { Err(format!("{more} so far")) }
+    });
+    lab.vm("vm2").ok(&["systemctl", "start", "rocketmq-agent"]);
+    all_is_well(lab, clients);
+    assert_eq!((BTreeSet::from([lab.pid("vm1", GROUP)]), set_aside(lab)), (pids, before));
+}
+
+/// The master learns that its slave has more, but cannot write it: the file of its log is immutable until the next boot.
+pub fn a_master_that_knows_it_lacks_messages_still_waits_after_a_reboot(lab: &mut Lab) {
+    let clients = Workload::start(lab, "lacks");
+    lose_power_and_tail(lab, "vm1", GROUP, "vm2");
+    let file = Log::new(lab, "vm1", GROUP).files()[0].1.display().to_string();
+    vm::run("chattr", &["+i", &file]);
+    lab.vm("vm1").boot();
+    poll(LONG, "the repair fails", || match lab.instance("vm1", GROUP)?.reasons {
+        reasons if reasons.iter().any(|it| it.what.contains("Operation not permitted")) => Ok(()),
+        reasons => Err(format!("{reasons:?}")),
+    });
+    ["vm2", "vm1"].iter().for_each(|host| lab.vm(host).shut_down());
+    vm::run("chattr", &["-i", &file]);
+    lab.vm("vm1").boot();
+    never(PATIENCE, "the master started without its tail", || runs_as_master(lab, "vm1", GROUP));
+    lab.vm("vm2").boot();
+    all_is_well(lab, clients);
+}
+
+/// The other host is off, so the permit cannot come before the master has asked it for a minute.
+pub fn a_killed_wait_for_the_permit_starts_no_broker(lab: &mut Lab) {
+    const UNIT: &str = "rocketmq-broker-a";
+    let clients = return_first(lab, "unpermitted");
+    let vm = lab.host("vm1");
+    let waiting = poll(LONG, "the unit waits for its permit", || {
+        let pid = vm.property(UNIT, "ControlPID");
+        let command = vm::text(&vm.exec(&["cat", &format!("/proc/{pid}/cmdline")]));
+        if command.contains("await-permit") { Ok(pid.parse().unwrap()) } else { Err(command) }
+    });
+    vm.signal(waiting, "KILL");
+    never(Duration::from_secs(20), "the broker started without a permit", || {
+        vm.exec(&["pgrep", "--full", "BrokerStartup.*/broker-a/"]).status.success()
+    });
+    until_back(lab, &["vm2"]);
+    all_is_well(lab, clients);
+}

@@ -1,0 +1,106 @@
+//! Tests stores that are empty, older than they were, different from the other member's, or in RocksDB.
+
+use crate::{
+    commit_logs::{Log, all_logs_agree},
+    lab::Lab,
+    members::{PATIENCE, acknowledges, member, never, runs_as_master, until_it_has_the_topic},
+    real::{LONG, poll, until},
+    silence::all_is_well,
+    vm::{self, DATA},
+    workload::{OFFSETS, Workload},
+};
+use std::{fs::File, os::unix::fs::FileExt, time::Duration};
+
+const GROUP: &str = "broker-a";
+pub const ROCKSDB: &str = "storeType = \"defaultRocksDB\"";
+
+pub fn an_emptied_store_does_not_start_as_master_while_the_slave_is_off(lab: &mut Lab) {
+    let mut clients = Workload::start(lab, "emptied");
+    clients.all_is_delivered(lab);
+    until_it_has_the_topic(lab, "vm2", GROUP);
+    let pid = lab.pid("vm1", GROUP);
+    lab.vm("vm2").shut_down();
+    lab.vm("vm1").signal(pid, "STOP");
+    lab.vm("vm1").ok(&["sh", "-c", &format!("rm -r /{DATA}/{GROUP}/store/*")]);
+    lab.vm("vm1").signal(pid, "KILL");
+    never(PATIENCE, "an empty master started", || runs_as_master(lab, "vm1", GROUP));
+    lab.vm("vm2").boot();
+    lab.until_reason("vm1", GROUP, "master-empty");
+    lab.promote("vm2", GROUP);
+    all_is_well(lab, clients);
+}
+
+/// The agent notes how far a log has reached every two minutes, so the copy is older than that.
+pub fn a_store_from_an_older_copy_does_not_start_as_master_while_the_slave_is_off(lab: &mut Lab) {
+    let mut clients = Workload::start(lab, "restored");
+    clients.all_is_delivered(lab);
+    let store = lab.host("vm1").path(&format!("{DATA}/{GROUP}/store")).display().to_string();
+    let copy = lab.dir.join("copy").display().to_string();
+    vm::run("cp", &["--archive", "--sparse=always", &store, &copy]);
+    clients.tell("resume");
+    clients.until_acknowledged_by(GROUP, 200);
+    never(Duration::from_secs(130), "the master ended", || lab.instance("vm1", GROUP).is_ok_and(|it| it.pid.is_none()));
+    clients.all_is_delivered(lab);
+    ["vm2", "vm1"].iter().for_each(|host| lab.vm(host).shut_down());
+    vm::run("sh", &["-c", r#"rm -r "$1"/* && cp --archive --sparse=always "$2"/. "$1""#, "sh", &store, &copy]);
+    lab.vm("vm1").boot();
+    never(PATIENCE, "a master started on the older store", || runs_as_master(lab, "vm1", GROUP));
+    lab.vm("vm2").boot();
+    all_is_well(lab, clients);
+}
+
+/// A new agent compares only the last megabytes of two logs, and by then the difference is far behind them.
+pub fn diverged_survives_restarts_of_both_agents_and_a_longer_log(lab: &mut Lab) {
+    let restart_agents =
+        |lab: &Lab| lab.vms.iter().for_each(|vm| drop(vm.ok(&["systemctl", "restart", "rocketmq-agent"])));
+    let until_diverged = |lab: &Lab| {
+        until(LONG, "status says diverged", || {
+            let mut members = ["vm1", "vm2"].into_iter().filter_map(|host| lab.instance(host, GROUP).ok());
+            members.any(|it| it.reasons.iter().any(|reason| reason.id == "diverged"))
+        });
+    };
+    drop(Workload::start(lab, "diverged"));
+    let slave = Log::new(lab, "vm2", GROUP);
+    let (at, file) = (slave.start_of_last(10) + crate::losses::BODY, slave.files().swap_remove(0).1);
+    File::options().write(true).open(file).unwrap().write_all_at(b"?", at).unwrap();
+    restart_agents(lab);
+    until_diverged(lab);
+    let body = "x".repeat(64 << 10);
+    (0..320).for_each(|_| until(LONG, "the master acknowledges", || acknowledges(lab, "vm1", GROUP, &body)));
+    restart_agents(lab);
+    never(Duration::from_secs(60), "the cluster is ready although its logs differ", || {
+        ["vm1", "vm2"].iter().any(|host| lab.cluster(host).is_ok_and(|it| it.ready))
+    });
+    until_diverged(lab);
+    lab.vm("vm2").ok(&["rocketmq-agent", "resync", GROUP, "--yes"]);
+    lab.until_ready();
+    all_logs_agree(lab);
+}
+
+/// RocksDB creates its files for the queues at the start, and the commit log comes with the first message.
+pub fn a_rocksdb_broker_without_messages_restarts(lab: &mut Lab) {
+    assert_eq!(lab.instance("vm1", GROUP).unwrap().max_offset, Some(0));
+    let pid = lab.pid("vm1", GROUP);
+    lab.vm("vm1").signal(pid, "TERM");
+    poll(LONG, "the broker runs again", || match lab.instance("vm1", GROUP)? {
+        it if it.pid.is_some_and(|now| now != pid) => Ok(()),
+        it => Err(format!("{:?}", it.reasons)),
+    });
+    lab.until_ready();
+}
+
+pub fn a_promotion_with_rocksdb_keeps_the_consumer_offsets(lab: &mut Lab) {
+    let mut clients = Workload::start(lab, "rocksdb");
+    clients.until_acknowledged_by(GROUP, 2000);
+    clients.all_is_delivered(lab);
+    clients.tell("stop");
+    let offsets = |lab: &Lab, host| lab.wait(member(lab, host, GROUP).consumer_offsets()).unwrap().remove(OFFSETS);
+    let before = offsets(lab, "vm1").unwrap();
+    assert!(before.len() == 4 && before.values().all(|offset| *offset > 0), "{before:?}");
+    lab.vm("vm2").ok(&["rocketmq-agent", "group", "switchover", GROUP, "--yes"]);
+    lab.until_ready();
+    let after = offsets(lab, "vm2").unwrap_or_default();
+    assert!(before.iter().all(|(queue, offset)| after.get(queue) >= Some(offset)), "{before:?} became {after:?}");
+    clients.tell("start");
+    all_is_well(lab, clients);
+}

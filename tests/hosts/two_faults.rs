@@ -1,0 +1,103 @@
+//! The suites in which a second event meets a first one. They run the README's cluster, and are short so that several
+//! can run side by side.
+
+use super::*;
+
+/// Returns a suite that makes a cluster with `init` and `join`, checks these claims, and shuts the hosts down.
+macro_rules! suite {
+    ($name:literal, $lab:expr, $($module:ident :: $claim:ident),* $(,)?) => {
+        Suite {
+            name: $name,
+            lab: || $lab,
+            claims: claims![Lab:
+                joining::init_and_join_bring_up_four_brokers_in_sync,
+                $($module::$claim,)*
+                bring_up::stopping_the_hosts_leaves_no_abort_file,
+            ],
+        }
+    };
+}
+
+fn readme() -> Lab {
+    Lab::of_the_readme("5.5.0", "2m-2s-sync")
+}
+
+/// The suites about masters that have lost their power.
+pub fn of_power() -> Vec<Suite<Lab>> {
+    vec![
+        suite!("alone", readme(), alone::a_master_that_acknowledges_alone_loses_nothing_with_its_power),
+        suite!("ahead", readme().with_timers(), alone::a_consumer_that_read_what_only_the_master_had_misses_nothing),
+        suite!(
+            "ahead-4.9.4",
+            Lab::of_the_readme("4.9.4", "2m-2s-sync"),
+            alone::a_consumer_that_read_what_only_the_master_had_misses_nothing,
+        ),
+        suite!(
+            "ahead-async",
+            Lab::of_the_readme("5.5.0", "2m-2s-async"),
+            alone::a_consumer_that_read_a_lost_tail_skips_no_new_message,
+        ),
+        suite!("fork", readme(), silence::a_tail_that_only_the_slave_kept_is_delivered_again_without_a_command),
+        suite!("strict", readme().strict(), silence::a_strict_master_waits_for_the_tail_that_only_its_slave_kept),
+        suite!(
+            "silent-agent",
+            readme(),
+            silence::a_master_takes_its_tail_from_a_slave_whose_agent_is_stopped,
+            one_master::a_master_whose_agent_is_stopped_is_not_replaced_by_a_promotion,
+        ),
+        suite!("lacks", readme(), silence::a_master_that_knows_it_lacks_messages_still_waits_after_a_reboot),
+        suite!(
+            "boots",
+            readme(),
+            silence::a_killed_wait_for_the_permit_starts_no_broker,
+            planned::a_typo_in_the_agents_settings_keeps_no_broker_down_after_a_reboot,
+        ),
+    ]
+}
+
+/// The suites about stores, promotions and planned changes.
+pub fn of_members() -> Vec<Suite<Lab>> {
+    vec![
+        suite!("emptied", readme(), stores::an_emptied_store_does_not_start_as_master_while_the_slave_is_off),
+        suite!(
+            "restored",
+            readme(),
+            stores::a_store_from_an_older_copy_does_not_start_as_master_while_the_slave_is_off
+        ),
+        suite!("diverged", readme(), stores::diverged_survives_restarts_of_both_agents_and_a_longer_log),
+        suite!(
+            "rocksdb",
+            readme().with_key(stores::ROCKSDB),
+            stores::a_rocksdb_broker_without_messages_restarts,
+            stores::a_promotion_with_rocksdb_keeps_the_consumer_offsets,
+        ),
+        suite!(
+            "cut-off",
+            readme(),
+            one_file::with_one_secret_and_a_witness_three_hosts_keep_one_file,
+            one_master::a_master_that_acknowledged_alone_stops_when_it_is_cut_off,
+        ),
+        suite!("old-master", readme(), one_master::an_old_master_does_not_start_while_only_the_other_agent_is_stopped),
+        suite!("partition", readme(), one_master::what_an_old_master_acknowledged_in_a_partition_is_delivered_again),
+        suite!("planned", readme().with_timers(), planned::a_switchover_and_a_rebalance_fail_only_ordered_sends),
+        suite!("restart", readme(), planned::a_restarted_master_takes_sends_although_the_other_host_is_lost_meanwhile),
+        suite!(
+            "from-de5c657e",
+            Lab::new("bookworm", "5.5.0", "2m-2s-sync", &["vm1", "vm2"]).of_release("de5c657e"),
+            released::a_cluster_of_de5c657e_is_upgraded_under_load_and_no_broker_restarts,
+        ),
+    ]
+}
+
+/// The suites of `make soak`.
+pub fn soak() -> Vec<Suite<Lab>> {
+    vec![
+        suite!("random", readme(), soak::power_losses_at_random_moments_lose_and_skip_nothing),
+        suite!("instant", readme(), soak::both_hosts_that_lose_their_power_in_one_instant_skip_nothing),
+    ]
+}
+
+/// The suite that measures sends, for `make bench`.
+pub fn bench() -> Suite<Lab> {
+    suite!("sends", readme().with_optimised_brokers(), sends::sends_beside_brokers_started_by_hand)
+}

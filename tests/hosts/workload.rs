@@ -1,0 +1,149 @@
+//! An application's clients (tests/java/Workload.java), and the check that they got every acknowledged message.
+
+use crate::{
+    commit_logs::GROUPS,
+    lab::Lab,
+    ledger::{Ledger, Verdict},
+    real::{LONG, poll},
+    vm::DATA,
+};
+use std::{
+    collections::BTreeSet,
+    fs::{self, File},
+    io::{BufRead, BufReader, Write},
+    path::PathBuf,
+    process::{Child, Stdio},
+    time::{Duration, Instant},
+};
+
+/// The topic of all senders except the ordered one.
+pub const TOPIC: &str = "Mixed";
+/// The key of the consumer's offsets for [`TOPIC`].
+pub const OFFSETS: &str = "Mixed@Reader";
+/// Longer than any delay and than the wait for a first retry.
+const QUIET: Duration = Duration::from_secs(12);
+/// The longest pause in deliveries. A client needs 30 s for a new route, 30 s for a pull that gets no answer, and 20 s
+/// for a rebalance.
+const STALLED: Duration = Duration::from_secs(100);
+
+/// The running clients.
+pub struct Workload {
+    java: Child,
+    prefix: String,
+    path: PathBuf,
+    log: BufReader<File>,
+    /// The part of a line that has been written so far.
+    line: String,
+    ledger: Ledger,
+}
+
+impl Workload {
+    /// Starts the clients, and waits until both groups acknowledge and deliver. Failed sends count from then on.
+    pub fn start(lab: &Lab, prefix: &str) -> Self {
+        let path = lab.dir.join(format!("{prefix}.workload"));
+        File::create(&path).unwrap();
+        let mut java = lab.java_program("Workload");
+        java.args([&lab.namesrv_list(), prefix]).arg(&path).args(lab.has_timers().then_some("timers"));
+        let java = java.stdin(Stdio::piped()).stdout(Stdio::null()).stderr(Stdio::null()).spawn().unwrap();
+        let log = BufReader::new(File::open(&path).unwrap());
+        let mut it =
+            Self { java, prefix: prefix.to_owned(), path, log, line: String::new(), ledger: Ledger::default() };
+        ["create", "start", "resume"].iter().for_each(|command| it.tell(command));
+        GROUPS.iter().for_each(|group| it.until_acknowledged_by(group, 200));
+        poll(LONG, "the consumer keeps up", || match it.ledger().undelivered().count() {
+            // Delayed messages are not due yet.
+            0..250 => Ok(()),
+            behind => Err(format!("it lacks {behind} messages")),
+        });
+        it.ledger.failed.clear();
+        it
+    }
+
+    /// Returns what has happened so far.
+    pub fn ledger(&mut self) -> &mut Ledger {
+        while self.log.read_line(&mut self.line).unwrap() > 0 && self.line.ends_with('\n') {
+            self.ledger.record(self.line.trim_end());
+            self.line.clear();
+        }
+        &mut self.ledger
+    }
+
+    /// Gives the clients a command of Workload.java, again and again until it succeeds.
+    pub fn tell(&mut self, command: &str) {
+        poll(LONG, &format!("the clients obey {command}"), || {
+            writeln!(self.java.stdin.as_ref().unwrap(), "{command}").unwrap();
+            poll(LONG, &format!("{command} ends"), || self.ledger().answer.take().ok_or("it runs".to_owned()))
+        });
+    }
+
+    pub fn acknowledged_by(&mut self, group: &str) -> usize {
+        self.ledger().by_group.get(group).copied().unwrap_or_default()
+    }
+
+    /// Waits until this group has acknowledged this many more sends.
+    pub fn until_acknowledged_by(&mut self, group: &str, more: usize) {
+        let before = self.acknowledged_by(group);
+        poll(LONG, &format!("{group} acknowledges sends"), || match self.acknowledged_by(group) - before {
+            count if count >= more => Ok(()),
+            count => Err(format!("{count} of {more}; failed sends: {:?}", self.ledger.failed)),
+        });
+    }
+
+    /// Pauses the senders, and checks that no acknowledged message is lost or skipped.
+    pub fn all_is_delivered(&mut self, lab: &Lab) -> Verdict {
+        self.judge(lab, |verdict| verdict.lost.is_empty() && verdict.skipped.is_empty())
+    }
+
+    /// Pauses the senders, and checks that the consumer got every acknowledged message that is still stored.
+    pub fn nothing_is_skipped(&mut self, lab: &Lab) -> Verdict {
+        self.judge(lab, |verdict| verdict.skipped.is_empty())
+    }
+
+    fn judge(&mut self, lab: &Lab, holds: fn(&Verdict) -> bool) -> Verdict {
+        self.tell("pause");
+        let (mut deliveries, mut progress, mut audited) = (0, Instant::now(), None::<Instant>);
+        let verdict = poll(5 * LONG, "deliveries end", || {
+            if std::mem::replace(&mut deliveries, self.ledger().deliveries) != deliveries {
+                progress = Instant::now();
+            }
+            let may_come = !self.ledger.is_complete() && progress.elapsed() < QUIET;
+            if may_come || audited.is_some_and(|at| at.elapsed() < QUIET) {
+                return Err(format!("{deliveries} so far"));
+            }
+            let verdict = self.audit(lab);
+            audited = Some(Instant::now());
+            if holds(&verdict) || progress.elapsed() > STALLED { Ok(verdict) } else { Err(verdict.to_string()) }
+        });
+        println!("  {}: {verdict}", self.prefix);
+        assert!(holds(&verdict), "{verdict}");
+        verdict
+    }
+
+    fn audit(&mut self, lab: &Lab) -> Verdict {
+        self.tell("audit");
+        let stored = fs::read_to_string(self.path.with_extension("workload.stored")).unwrap();
+        self.ledger().verdict(&stored, &set_aside(lab))
+    }
+}
+
+impl Drop for Workload {
+    fn drop(&mut self) {
+        let _ = self.java.kill();
+        let _ = self.java.wait();
+    }
+}
+
+/// Returns the bodies in all files that members have set aside, as `rocketmq-agent messages` prints them.
+pub fn set_aside(lab: &Lab) -> BTreeSet<String> {
+    let mut bodies = BTreeSet::new();
+    for (vm, group) in lab.vms.iter().filter(|vm| vm.is_on()).flat_map(|vm| GROUPS.map(|group| (vm, group))) {
+        let folder = format!("/{DATA}/{group}/set-aside");
+        let names = fs::read_dir(vm.path(&folder)).into_iter().flatten().flatten().map(|file| file.file_name());
+        for name in names.filter_map(|name| name.into_string().ok()).filter(|name| name.ends_with(".messages")) {
+            let printed = vm.ok(&["rocketmq-agent", "messages", &format!("{folder}/{name}")]);
+            let messages = printed.lines().filter_map(|line| serde_json::from_str::<serde_json::Value>(line).ok());
+            bodies.extend(messages.filter_map(|message| message["body"].as_str().map(str::to_owned)));
+        }
+    }
+    bodies
+}

@@ -1,0 +1,269 @@
+// An application's clients in one JVM, all with the official client's defaults: about 200 sends a second, and a push
+// consumer that reads all the time. It compiles against lib of 4.7.0 to 5.5.0, beside Client.java.
+//
+//   Workload NAMESRVS PREFIX LOG [timers]
+//
+// It begins paused and without its consumer. A body is PREFIX-KIND-NUMBER, and the kinds are sync, async, ordered, level
+// (delay level 2, 5 s) and timer (5 s). The consumer, of group Reader, asks for a retry of every fiftieth message.
+//
+// LOG gets a line for each event:
+//   OK BODY BROKERNAME     the send was answered with SEND_OK
+//   FAILED BODY REASON     it was not
+//   GOT BODY               the consumer got the message
+//   LATER BODY             the consumer got it, and asked for a retry
+//   AGAIN BODY             the consumer got that retry
+//   DONE COMMAND           the command has ended; UNDONE COMMAND REASON if it failed
+//
+// Commands come on stdin, and the program ends when stdin closes:
+//   create                 creates the topics Mixed and Ordered
+//   pause, resume          the senders; pause ends when every send has its result
+//   stop, start            the consumer
+//   audit                  reads all queues of the masters, and writes a line TOPIC BODY for each message to LOG.stored
+
+import java.io.PrintStream;
+import java.nio.charset.StandardCharsets;
+import java.util.List;
+import java.util.Scanner;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.locks.LockSupport;
+import java.util.stream.Collectors;
+import org.apache.rocketmq.client.consumer.DefaultMQPullConsumer;
+import org.apache.rocketmq.client.consumer.DefaultMQPushConsumer;
+import org.apache.rocketmq.client.consumer.PullStatus;
+import org.apache.rocketmq.client.consumer.listener.ConsumeConcurrentlyStatus;
+import org.apache.rocketmq.client.consumer.listener.MessageListenerConcurrently;
+import org.apache.rocketmq.client.producer.DefaultMQProducer;
+import org.apache.rocketmq.client.producer.SendCallback;
+import org.apache.rocketmq.client.producer.SendResult;
+import org.apache.rocketmq.client.producer.SendStatus;
+import org.apache.rocketmq.common.TopicConfig;
+import org.apache.rocketmq.common.message.Message;
+import org.apache.rocketmq.common.message.MessageExt;
+import org.apache.rocketmq.common.message.MessageQueue;
+import org.apache.rocketmq.tools.admin.DefaultMQAdminExt;
+import org.apache.rocketmq.tools.command.CommandUtil;
+
+public final class Workload {
+    private static final String MIXED = "Mixed", ORDERED = "Ordered", GROUP = "Reader", RETRIES = "%RETRY%" + GROUP;
+    private static final String CLUSTER = "DefaultCluster";
+    private static final int QUEUES = 4;
+
+    private final String namesrvs, prefix, logFile;
+    private final PrintStream log;
+    private final DefaultMQProducer producer = new DefaultMQProducer("workload");
+    private final AtomicInteger inFlight = new AtomicInteger();
+    private DefaultMQPushConsumer consumer;
+    private volatile boolean paused = true;
+
+    private Workload(String[] args) throws Exception {
+        namesrvs = args[0];
+        prefix = args[1];
+        logFile = args[2];
+        log = new PrintStream(logFile, StandardCharsets.UTF_8);
+    }
+
+    public static void main(String[] args) throws Exception {
+        var workload = new Workload(args);
+        workload.producer.setNamesrvAddr(workload.namesrvs);
+        workload.producer.start();
+        boolean timers = List.of(args).contains("timers");
+        workload.sender("sync", 80);
+        workload.sender("async", 70);
+        workload.sender("ordered", 20);
+        workload.sender("level", timers ? 15 : 30);
+        if (timers) {
+            workload.sender("timer", 15);
+        }
+        for (var commands = new Scanner(System.in); commands.hasNextLine(); ) {
+            String command = commands.nextLine();
+            try {
+                workload.obey(command);
+                workload.log.println("DONE " + command);
+            } catch (Exception failed) {
+                workload.log.println("UNDONE " + command + " " + reason(failed));
+            }
+        }
+        Runtime.getRuntime().halt(0);
+    }
+
+    private void obey(String command) throws Exception {
+        switch (command) {
+            case "create": createTopics(); break;
+            case "pause": pause(); break;
+            case "resume": paused = false; break;
+            case "start": startConsumer(); break;
+            case "stop": consumer.shutdown(); break;
+            case "audit": audit(); break;
+            default: throw new IllegalArgumentException("no such command");
+        }
+    }
+
+    private void createTopics() throws Exception {
+        var admin = new DefaultMQAdminExt();
+        admin.setNamesrvAddr(namesrvs);
+        admin.start();
+        try {
+            var names = CommandUtil.fetchBrokerNameByClusterName(admin, CLUSTER);
+            for (String topic : List.of(MIXED, ORDERED)) {
+                var config = new TopicConfig(topic, QUEUES, QUEUES, 6);
+                config.setOrder(topic.equals(ORDERED));
+                for (String master : CommandUtil.fetchMasterAddrByClusterName(admin, CLUSTER)) {
+                    admin.createAndUpdateTopicConfig(master, config);
+                }
+                if (admin.examineTopicRouteInfo(topic).getQueueDatas().size() < names.size()) {
+                    throw new IllegalStateException("the route of " + topic + " lacks a group");
+                }
+            }
+            String order = names.stream().map(name -> name + ":" + QUEUES).collect(Collectors.joining(";"));
+            admin.createOrUpdateOrderConf(ORDERED, order, true);
+        } finally {
+            admin.shutdown();
+        }
+    }
+
+    /** Starts a thread that sends at this rate. It does not catch up after a slow send. */
+    private void sender(String kind, int rate) {
+        new Thread(() -> {
+            for (int number = 0; ; ) {
+                long next = System.nanoTime() + TimeUnit.SECONDS.toNanos(1) / rate;
+                // Counted before the check, so that pause() cannot miss this send.
+                inFlight.incrementAndGet();
+                if (paused) {
+                    inFlight.decrementAndGet();
+                } else {
+                    send(kind, number++);
+                }
+                LockSupport.parkNanos(next - System.nanoTime());
+            }
+        }).start();
+    }
+
+    private void send(String kind, int number) {
+        String body = prefix + "-" + kind + "-" + number;
+        var message = new Message(kind.equals("ordered") ? ORDERED : MIXED, kind, body, body.getBytes(StandardCharsets.UTF_8));
+        var outcome = new Outcome(body);
+        if (kind.equals("level")) {
+            message.setDelayTimeLevel(2);
+        } else if (kind.equals("timer")) {
+            message.getProperties().put("TIMER_DELAY_SEC", "5");
+        }
+        try {
+            if (kind.equals("async")) {
+                producer.send(message, outcome);
+            } else if (kind.equals("ordered")) {
+                outcome.onSuccess(producer.send(message, (queues, sent, key) -> queues.get(number % queues.size()), number));
+            } else {
+                outcome.onSuccess(producer.send(message));
+            }
+        } catch (Exception failed) {
+            outcome.onException(failed);
+        }
+    }
+
+    private final class Outcome implements SendCallback {
+        private final String body;
+        private boolean ended;
+
+        Outcome(String body) {
+            this.body = body;
+        }
+
+        @Override
+        public void onSuccess(SendResult result) {
+            String broker = result.getMessageQueue().getBrokerName();
+            boolean ok = result.getSendStatus() == SendStatus.SEND_OK;
+            end(ok ? "OK " + body + " " + broker : "FAILED " + body + " " + result.getSendStatus() + " from " + broker);
+        }
+
+        @Override
+        public void onException(Throwable failed) {
+            end("FAILED " + body + " " + reason(failed));
+        }
+
+        private synchronized void end(String line) {
+            log.println(line);
+            if (!ended) {
+                ended = true;
+                inFlight.decrementAndGet();
+            }
+        }
+    }
+
+    private void pause() throws Exception {
+        paused = true;
+        // The client drops the callback of some asynchronous sends that fail.
+        long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(10);
+        while (inFlight.get() > 0 && System.nanoTime() < deadline) {
+            TimeUnit.MILLISECONDS.sleep(10);
+        }
+    }
+
+    /** Waits until it has an offset for every queue: a new group begins at the end that a queue has at that moment. */
+    @SuppressWarnings("deprecation") // Only what stands behind the consumer knows its queues.
+    private void startConsumer() throws Exception {
+        consumer = new DefaultMQPushConsumer(GROUP);
+        consumer.setNamesrvAddr(namesrvs);
+        consumer.subscribe(MIXED, "*");
+        consumer.subscribe(ORDERED, "*");
+        // By default the listener gets one message at a time.
+        consumer.registerMessageListener((MessageListenerConcurrently) (messages, context) -> consume(messages.get(0)));
+        try {
+            consumer.start();
+            var assigned = consumer.getDefaultMQPushConsumerImpl().getRebalanceImpl().getProcessQueueTable().keySet();
+            for (String topic : List.of(MIXED, ORDERED)) {
+                for (var queues = consumer.fetchSubscribeMessageQueues(topic); !assigned.containsAll(queues); ) {
+                    TimeUnit.MILLISECONDS.sleep(50);
+                }
+            }
+        } catch (Exception failed) {
+            consumer.shutdown();
+            throw failed;
+        }
+    }
+
+    private ConsumeConcurrentlyStatus consume(MessageExt message) {
+        String body = new String(message.getBody(), StandardCharsets.UTF_8);
+        boolean isRetry = message.getReconsumeTimes() > 0;
+        boolean later = !isRetry && message.getTopic().equals(MIXED) && (body.endsWith("25") || body.endsWith("75"));
+        log.println((isRetry ? "AGAIN " : later ? "LATER " : "GOT ") + body);
+        return later ? ConsumeConcurrentlyStatus.RECONSUME_LATER : ConsumeConcurrentlyStatus.CONSUME_SUCCESS;
+    }
+
+    @SuppressWarnings("deprecation") // The one consumer that can be told which member of a group to read from.
+    private void audit() throws Exception {
+        var reader = new DefaultMQPullConsumer("Auditor");
+        reader.setNamesrvAddr(namesrvs);
+        reader.setInstanceName("audit-" + System.nanoTime());
+        reader.start();
+        try (var stored = new PrintStream(logFile + ".stored", StandardCharsets.UTF_8)) {
+            reader.getDefaultMQPullConsumerImpl().getPullAPIWrapper().setConnectBrokerByUser(true);
+            for (String topic : List.of(MIXED, ORDERED, RETRIES)) {
+                for (var queue : reader.fetchSubscribeMessageQueues(topic)) {
+                    read(reader, queue, stored);
+                }
+            }
+        } finally {
+            reader.shutdown();
+        }
+    }
+
+    @SuppressWarnings("deprecation")
+    private static void read(DefaultMQPullConsumer reader, MessageQueue queue, PrintStream stored) throws Exception {
+        for (long offset = 0; ; ) {
+            var result = reader.pull(queue, "*", offset, 32);
+            if (result.getPullStatus() == PullStatus.FOUND) {
+                stored.print(result.getMsgFoundList().stream()
+                    .map(message -> queue.getTopic() + " " + new String(message.getBody(), StandardCharsets.UTF_8) + "\n")
+                    .collect(Collectors.joining()));
+            } else if (result.getNextBeginOffset() <= offset) {
+                return;
+            }
+            offset = result.getNextBeginOffset();
+        }
+    }
+
+    private static String reason(Throwable error) {
+        return error.getClass().getSimpleName() + ": " + String.valueOf(error.getMessage()).replaceAll("\\s+", " ");
+    }
+}
