@@ -41,14 +41,14 @@ pub fn one_file_brings_up_two_namesrvs_and_four_brokers_in_sync(lab: &mut Lab) {
 
 /// Collects inode, modification time and length of every file that the agent renders. It skips files written by
 /// RocketMQ, their copies, which change with them, and what the agent notes of the present: that a slave is in sync, that
-/// a new master has its topics, events and curves.
+/// a new master has its topics, how far a log has reached, events and curves.
 fn rendered(folder: &Path, found: &mut BTreeMap<PathBuf, (u64, i64, u64)>) {
     for entry in fs::read_dir(folder).unwrap() {
         let path = entry.unwrap().path();
         let name = path.file_name().unwrap().to_string_lossy().into_owned();
         let written = ["store", "logs", "tmp", "lib", "config-copies", "master-tables"];
         let noted = ["store-owner.json", "notes", "new-master", "events.log", "trends.json"];
-        if written.iter().chain(&noted).any(|changes| *changes == name) {
+        if written.iter().chain(&noted).any(|changes| *changes == name) || name.ends_with(".reached") {
             continue;
         }
         let meta = fs::metadata(&path).unwrap();

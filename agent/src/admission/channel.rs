@@ -1,27 +1,48 @@
 //! The connection to the other member's host. It reads that member's commit log over mutual TLS, or else the public
-//! report of the agent there.
+//! report of the agent there. Without that agent, it asks the broker there and the NameServers.
 
 use super::Admission;
 use crate::{
     peers::{Patience, Peers},
+    rocketmq::{
+        acl,
+        remoting::{Broker, Client, NameServer},
+    },
     sync::{AddressBook, RemoteLog},
 };
+use anyhow::Context;
+use futures_util::future::join_all;
 use rocketmq_agent_domain::{
-    desired::Desired,
+    cluster_file::choices::SyncPolicy,
+    desired::{Desired, Instance},
     health::report::InstanceReport,
     language::Text,
+    placement::MASTER_ID,
+    rocketmq::commit_log::Extent,
     topology::Topology,
-    vocabulary::{BrokerName, Fact, HostName, InstanceName},
+    vocabulary::{BrokerName, Fact, HostName, InstanceName, Role},
 };
 use std::{net::SocketAddr, time::Duration};
 
 /// The time limit for a report. An earlier report is never reused.
 const PATIENCE: Patience = Patience { timeout: Duration::from_secs(3), fresh: Duration::ZERO };
 
+/// Returns a client for the brokers and NameServers of the cluster.
+pub(super) fn client(desired: &Desired) -> Client {
+    let client = Client::new(PATIENCE.timeout);
+    acl::renew(&client, desired.acl.as_ref(), &desired.over_tls);
+    client
+}
+
 /// The other member's host.
 pub(super) struct Channel {
     /// Its commit log; `None` without a secret or certificates.
     pub log: Option<RemoteLog>,
+    /// The other member itself.
+    pub broker: Broker,
+    /// What a master of this cluster does without its slave.
+    pub policy: SyncPolicy,
+    namesrvs: Vec<NameServer>,
     peers: Peers,
     partner: HostName,
 }
@@ -40,7 +61,32 @@ impl Channel {
         let address = host.map(|host| (host.name.clone(), SocketAddr::new(host.address, host.agent_port)));
         let own = (desired.host.clone(), SocketAddr::from(([0, 0, 0, 0], 0)));
         let peers = Peers::new(desired.host.clone(), [own].into_iter().chain(address).collect());
-        Ok(Self { log, peers: peers.with_patience(PATIENCE), partner: partner.clone() })
+        let client = client(desired);
+        let member = desired.brokers.iter().find(|(name, it)| name == group && it.host == *partner);
+        let (_, member) =
+            member.with_context(|| text!("{partner} has no member of {group}", "{partner} 没有 {group} 的成员"))?;
+        let broker = Broker::new(&client, member.address.to_string(), PATIENCE.timeout);
+        let namesrvs = desired.namesrvs.iter().map(|it| NameServer::new(&client, it.to_string(), PATIENCE.timeout));
+        let (policy, namesrvs) = (topology.sync, namesrvs.collect());
+        Ok(Self { log, broker, policy, namesrvs, peers: peers.with_patience(PATIENCE), partner: partner.clone() })
+    }
+
+    /// Returns the role of the other member and the ends of its log, if its broker answers.
+    pub async fn broker_extent(&self) -> Option<Extent> {
+        let (config, ends) = tokio::try_join!(self.broker.config(), self.broker.log_ends()).ok()?;
+        let number = |key: &str| config.get(key)?.parse::<u64>().ok();
+        let role = if number("brokerId")? == MASTER_ID { Role::Master } else { Role::Slave };
+        let (min, end) = (ends.min_offset.and_then(|min| min.try_into().ok()), ends.max_offset?.try_into().ok()?);
+        let file_size = min.and(number("mappedFileSizeCommitLog")).unwrap_or_default();
+        Some(Extent { role, min, end, file_size, running: true, serving: true, ..Extent::default() })
+    }
+
+    /// Returns the address of another broker that a NameServer has as the master of an instance's group.
+    pub async fn listed_master(&self, instance: &Instance) -> Option<String> {
+        let own = instance.broker.as_ref()?;
+        let infos = join_all(self.namesrvs.iter().map(NameServer::cluster_info)).await;
+        let mut masters = infos.iter().flatten().filter_map(|info| info.address(own.group.as_str(), MASTER_ID));
+        masters.find(|address| *address != own.client_address.to_string()).map(str::to_owned)
     }
 
     /// Returns what the other host's agent reports about the group's member there, or why it does not answer.

@@ -5,13 +5,17 @@
 //! Under systemd, a oneshot beside the agent does this (`rocketmq-admission@.service`), so that a boot needs no running
 //! agent. The embedded supervisor asks through [`Gate`]. See `docs/decisions/0052-admission-and-tail-repair.md`.
 
+mod broker_log;
 mod channel;
+mod fork;
+mod memory;
 mod rejoin;
 mod repair;
 mod resync;
 mod seat;
 mod seek;
 mod seeker;
+mod silence;
 
 use crate::{
     config::{
@@ -22,19 +26,21 @@ use crate::{
         accounts::{self, Account},
         clock,
         files::{self, FileError},
+        unprivileged,
     },
-    store::{mark, state},
+    store::{commit_log::Files, mark, master_tables, state},
     supervise::{self, Gate},
 };
 use rocketmq_agent_domain::{
     admission::{Grounds, Pending, Permit},
-    desired::{ExpectedBroker, Instance, launch::Launch},
+    desired::{ExpectedBroker, launch::Launch},
     language::in_both,
+    placement::timeline::FIRST,
     vocabulary::{Cause, HostName, InstanceName, Role},
 };
 use serde::{Serialize, de::DeserializeOwned};
 use std::{
-    collections::BTreeSet,
+    collections::{BTreeMap, BTreeSet},
     fs, io,
     path::{Path, PathBuf},
     sync::{Arc, Mutex, PoisonError},
@@ -51,6 +57,7 @@ pub struct Admission {
     seeking: Mutex<BTreeSet<InstanceName>>,
     /// Instances whose permit was revoked while they run, so that they are compared at their next start.
     revoked: Mutex<BTreeSet<InstanceName>>,
+    sightings: Mutex<BTreeMap<InstanceName, memory::Sighting>>,
 }
 
 /// A permit as stored on disk.
@@ -60,8 +67,8 @@ struct Written {
     permit: Permit,
     #[serde(default)]
     boot: Option<String>,
-    /// The commit log that the instance had by then. If it is gone, the permit is void: an instance that starts on an
-    /// empty store has to be compared again.
+    /// The commit log that the instance had by then. If it is gone or older, the permit is void: an instance that starts
+    /// on such a store has to be compared again.
     #[serde(default)]
     commit_log: Option<PathBuf>,
 }
@@ -96,7 +103,15 @@ impl Admission {
 
     fn new(folder: PathBuf, settings: &Settings, boot: Option<String>) -> Self {
         let account = accounts::intended(settings.embedded.run_as);
-        Self { folder, settings: settings.clone(), account, boot, seeking: Mutex::default(), revoked: Mutex::default() }
+        Self {
+            folder,
+            settings: settings.clone(),
+            account,
+            boot,
+            seeking: Mutex::default(),
+            revoked: Mutex::default(),
+            sightings: Mutex::default(),
+        }
     }
 
     /// Deletes the notes of an earlier agent, because nobody waits for them now.
@@ -119,16 +134,17 @@ impl Admission {
             return None;
         }
         let written = self.written(instance)?;
-        (!self.is_void(&written)).then_some(written.permit)
+        (!self.is_void(instance, &written)).then_some(written.permit)
     }
 
     fn written(&self, instance: &InstanceName) -> Option<Written> {
         read(&self.path(instance, PERMIT)).filter(|written: &Written| written.boot == self.boot)
     }
 
-    fn is_void(&self, written: &Written) -> bool {
+    fn is_void(&self, instance: &InstanceName, written: &Written) -> bool {
         // A log that cannot be read is not known to be gone.
-        written.commit_log.as_deref().is_some_and(|log| state::has_log(log, self.account) == Some(false))
+        let is_gone = |log: &Path| state::has_log(log, self.account) == Some(false);
+        written.commit_log.as_deref().is_some_and(|log| is_gone(log) || self.is_older(instance, log))
     }
 
     /// Returns what an instance waits for; `None` if it has its permit.
@@ -156,21 +172,37 @@ impl Admission {
     /// The instance is no member of a group of this host, or the permit cannot be written.
     pub fn accept_loss(&self, instance: &InstanceName) -> anyhow::Result<()> {
         let inventory = self.inventory()?;
-        let found = inventory.desired.instance(instance);
-        let member = found.and_then(|it| Some((&it.launch, it.launch.partners.first()?)));
-        let (launch, partner) = member.ok_or_else(|| {
+        let member = inventory.desired.instance(instance);
+        let member = member.and_then(|it| Some((it, it.launch.partners.first()?, it.launch.store.as_ref()?)));
+        let (member, partner, store) = member.ok_or_else(|| {
             anyhow::anyhow!(text!(
                 "{instance} has no other member to lose anything to",
                 "{instance} 没有其他成员，不会因此丢失什么"
             ))
         })?;
-        if let Some(Instance { broker: Some(ExpectedBroker { timeline: Some(timeline), .. }), .. }) = found
-            && let Some(store) = &launch.store
-            && mark::timeline(launch)? < timeline.number
-        {
-            mark::join(launch, store, timeline.number, (launch.role == Role::Master).then(clock::now))?;
+        let (launch, is_master) = (&member.launch, member.launch.role == Role::Master);
+        let end = unprivileged::run(self.account, || Files::open(&store.commit_log)?.end())??;
+        let newest = member.broker.as_ref().map_or(FIRST, ExpectedBroker::newest_timeline);
+        let has_missed = mark::timeline(launch)? < newest;
+        if is_master {
+            if has_missed {
+                self.take_tables(launch);
+            }
+            self.order_rewind(member, end, None, true)?;
         }
+        if has_missed {
+            mark::join(launch, store, newest, is_master.then(clock::now))?;
+        }
+        self.begins_at(instance, end)?;
         Ok(self.grant(launch, partner, Grounds::LossAccepted)?)
+    }
+
+    /// Gives a promoted slave the last known topics, groups and offsets of its master.
+    fn take_tables(&self, launch: &Launch) {
+        if let Err(error) = master_tables::take_over(launch, self.account) {
+            let name = &launch.instance;
+            tracing::warn!(instance = %name, "{name} begins with the topics and offsets that it has: {:#}", anyhow::Error::from(error));
+        }
     }
 
     /// Records that a person vouches for an instance's place: no other host has it. The instance starts once it is
@@ -224,14 +256,16 @@ impl Admission {
     ///
     /// # Errors
     /// The cause cannot be written, or the permit cannot be deleted.
-    pub fn hold(&self, instance: &InstanceName, cause: &Cause, end: Option<u64>) -> Result<(), FileError> {
-        self.wait(instance, &Pending { cause: cause.clone(), end, lacks: true })?;
-        self.revoke(instance)
+    pub fn hold(&self, instance: &InstanceName, cause: &Cause, end: Option<u64>) -> anyhow::Result<()> {
+        let noted = self.wait(instance, &Pending { cause: cause.clone(), end, lacks: true });
+        self.revoke(instance)?;
+        noted
     }
 
     /// Records what an instance waits for.
-    fn wait(&self, instance: &InstanceName, pending: &Pending) -> Result<(), FileError> {
-        self.write(&self.path(instance, PENDING), pending)
+    fn wait(&self, instance: &InstanceName, pending: &Pending) -> anyhow::Result<()> {
+        self.write(&self.path(instance, PENDING), pending)?;
+        self.note_lacks(instance, pending)
     }
 
     fn write(&self, path: &Path, what: &impl Serialize) -> Result<(), FileError> {
@@ -251,7 +285,7 @@ impl Admission {
         let granted = match self.written(name) {
             // Its log was deleted while it ran, or it is to be resynced: it is compared at its next start.
             _ if self.is_to_resync(name) => Ok(()),
-            Some(written) if self.is_void(&written) => Ok(()),
+            Some(written) if self.is_void(name, &written) => Ok(()),
             Some(Written { permit, commit_log, .. }) => {
                 revoked.remove(name);
                 // A new broker has its first log only after its start.

@@ -7,20 +7,20 @@
 use super::{
     Admission,
     channel::Channel,
+    fork::Redelivery,
     repair,
     seeker::{Attempt, Seeker, Tries},
 };
 use crate::{
-    host::files,
     store::commit_log::{Comparison, Pair, Side, compare},
-    sync::{LinkError, PairError, RemoteLog},
+    sync::{PairError, RemoteLog},
 };
 use rocketmq_agent_domain::{
-    admission::{Grounds, Lengths, Pending, SetAside, enough, finding},
+    admission::{Grounds, Lengths, Pending, enough, finding},
     messages::Finding,
     placement::timeline::Timeline,
     rocketmq::commit_log::{Extent, TailState},
-    vocabulary::{Role, chain},
+    vocabulary::Role,
 };
 use std::fmt::Display;
 
@@ -45,8 +45,13 @@ impl Admission {
         };
         let other = match log.extent().await {
             Ok(other) => other,
-            // Silence is an answer only if the host is lost.
-            Err(_) if is_promoted && timeline.lost.is_some() => return Ok(Attempt::Granted(Grounds::Promoted)),
+            // Silence is an answer only if the host is lost, and its broker is silent too.
+            Err(_) if is_promoted && timeline.lost.is_some() => {
+                let serves = channel.broker_extent().await.is_some_and(|it| it.role == Role::Master);
+                let why =
+                    text!("its agent is silent, but its broker serves", "它的 agent 没有回答，但它的 broker 仍在服务");
+                return if serves { waits(Some(&why)) } else { Ok(Attempt::Granted(Grounds::Promoted)) };
+            }
             Err(error) => return waits(Some(&error.in_words())),
         };
         let has_joined = other.timeline >= timeline.number;
@@ -91,21 +96,7 @@ impl Admission {
         let Some(from) = end_of_common(seeker, log, &own, other).await? else {
             return repair::slave(self, seeker, log, own, other).await;
         };
-        let folder = seeker.launch.directory.join("set-aside");
-        let failed = |error| LinkError::Body(chain(&error));
-        files::make_directory(&folder, 0o750, None).map_err(failed)?;
-        let file = folder.join(format!("{from:020}-{:020}.messages", own.end));
-        let messages = seeker.log.copy_out(from..own.end, file.clone()).await?;
-        let aside = SetAside { from, bytes: own.end - from, messages, file };
-        tracing::warn!(instance = %seeker.launch.instance, "{}: {messages} messages from offset {from} on are no part of its \
-            group any more and are kept in {}", seeker.launch.instance, aside.file.display());
-        repair::leave_open(seeker).await?;
-        seeker.log.with(move |files| files.truncate(from)).await?;
-        let own = seeker.extent().await?;
-        Ok(match repair::slave(self, seeker, log, own, other).await? {
-            Attempt::Granted(_) => Attempt::Granted(Grounds::Rejoined(aside)),
-            waits => waits,
-        })
+        self.leave_branch(seeker, log, (from..own.end, other), Redelivery::After(other.promoted_at)).await
     }
 }
 

@@ -28,7 +28,7 @@ use std::{
 
 /// The most that a repair takes back, in bytes. A 5.5.0 broker builds its queues only over the last 10 GiB of a log
 /// that was not closed (`conf::broker`). Older messages would be there, but nobody could read them.
-const MOST: u64 = 8 << 30;
+pub(super) const MOST: u64 = 8 << 30;
 /// The shortest time between two reports of a repair's progress.
 const TOLD_EVERY: Duration = Duration::from_secs(1);
 
@@ -133,6 +133,7 @@ pub(super) async fn slave(
         Renewal::NotNeeded => follow(admission, seeker, log, own, other).await,
         Renewal::Waits(cause) => Ok(Attempt::Waits(Pending { cause, end: Some(own.end), lacks: false })),
         Renewal::Begun(folder) => {
+            seeker.forget_divergence();
             let own = seeker.extent().await?;
             Ok(match follow(admission, seeker, log, own, other).await? {
                 Attempt::Granted(_) => Attempt::Granted(Grounds::Resynced { folder }),
@@ -242,7 +243,7 @@ fn granted(repaired: Option<(u64, u64)>) -> Attempt {
     Attempt::Granted(repaired.map_or(Grounds::Compared, |(from, bytes)| Grounds::Repaired { from, bytes }))
 }
 
-fn diverged(seeker: &Seeker<'_>, tails: TailState, own: &Extent, other: &Extent) -> Attempt {
+pub(super) fn diverged(seeker: &Seeker<'_>, tails: TailState, own: &Extent, other: &Extent) -> Attempt {
     let cause = seeker.member().diverged(tails, own, other, clock::in_words);
     let cause = cause.unwrap_or_else(|| admission::finding::COMPARING.with(&[("host", &seeker.partner)]));
     let lacks = seeker.launch.role != Role::Slave;
@@ -287,7 +288,7 @@ impl Progress<'_> {
         let pending = Pending { cause, end: Some(self.from), lacks: self.seeker.launch.role != Role::Slave };
         // A repair that cannot report its progress goes on all the same.
         if let Err(error) = self.admission.wait(&self.seeker.launch.instance, &pending) {
-            tracing::warn!("{:#}", anyhow::Error::from(error));
+            tracing::warn!("{error:#}");
         }
     }
 }

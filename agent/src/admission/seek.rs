@@ -3,30 +3,32 @@
 
 use super::{
     Admission,
-    channel::Channel,
+    channel::{self, Channel},
+    fork::Redelivery,
     repair,
     seeker::{self, Attempt, Seeker, Tries},
 };
 use crate::{
     config::inventory::Inventory,
     host::clock,
-    store::{commit_log::LocalLog, mark, master_tables},
+    store::{
+        branches,
+        commit_log::{LocalLog, Pair, Side, fork},
+        mark, rewind,
+    },
     supervise,
     sync::{LinkError, PairError, RemoteLog},
 };
 use rocketmq_agent_domain::{
-    admission::{self, Grounds, Pending, SILENCE},
+    admission::{self, Grounds, Pending},
     desired::{Instance, launch::StoreIdentity},
     health::report::InstanceReport,
     language::Text,
     placement::timeline::Timeline,
     rocketmq::commit_log::Extent,
-    vocabulary::{Cause, InstanceName, Role, Size},
+    vocabulary::{InstanceName, Role, Size},
 };
-use std::{
-    fmt::Display,
-    time::{Duration, Instant},
-};
+use std::time::Duration;
 use tokio::time::sleep;
 use tracing::{info, warn};
 
@@ -85,15 +87,7 @@ impl Admission {
             self.tell(name, tries, pending);
             return Ok(false);
         }
-        if let Some(missed) = missed {
-            let promoted_at = (launch.role == Role::Master).then(clock::now);
-            if promoted_at.is_some()
-                && let Err(error) = master_tables::take_over(launch, self.account)
-            {
-                warn!(instance = %name, "{name} begins with the topics and offsets that it has: {:#}", anyhow::Error::from(error));
-            }
-            mark::join(launch, store, missed.number, promoted_at)?;
-        }
+        self.prepare(&inventory, (instance, store), missed, tries).await?;
         // Wait until the agent has written the configuration for the new role.
         while !seeker::is_rendered(instance)? {
             sleep(PAUSE).await;
@@ -104,6 +98,35 @@ impl Admission {
             self.grant(launch, partner, grounds.clone())?;
         }
         Ok(true)
+    }
+
+    /// Records what follows from a start on this log, after every other member was asked.
+    async fn prepare(
+        &self,
+        inventory: &Inventory,
+        (instance, store): (&Instance, &StoreIdentity),
+        missed: Option<&Timeline>,
+        tries: &Tries,
+    ) -> anyhow::Result<()> {
+        let (launch, is_master) = (&instance.launch, instance.launch.role == Role::Master);
+        let mut end = 0;
+        if let Some(partner) = launch.partners.first().filter(|_| is_master) {
+            if missed.is_some() {
+                self.take_tables(launch);
+            }
+            let log = LocalLog::new(store.commit_log.clone(), self.account);
+            let seeker = Seeker { instance, launch, store, partner, log, timeline: tries.timeline };
+            let (own, client) = (seeker.extent().await?, channel::client(&inventory.desired));
+            self.note_fork(instance, (&own, seeker.is_unclean().await?), missed, tries, &client).await?;
+            end = own.end;
+        } else {
+            // An order from its time as master.
+            rewind::note(launch).remove()?;
+        }
+        if let Some(missed) = missed {
+            mark::join(launch, store, missed.number, is_master.then(clock::now))?;
+        }
+        self.begins_at(&launch.instance, end)
     }
 
     /// Asks the members that an instance replicates with, one after the other. Returns what it waits for.
@@ -129,6 +152,7 @@ impl Admission {
             let seeker = Seeker { instance, launch, store, partner, log, timeline };
             let (topology, desired) = (&inventory.cluster.topology, &inventory.desired);
             let channel = Channel::open(self, topology, desired, partner, &store.broker)?;
+            tries.has_channel = channel.log.is_some();
             if launch.role == Role::Slave && seeker.is_unclean().await? {
                 mark::may_lack_messages(launch)?;
             }
@@ -153,7 +177,7 @@ impl Admission {
         }
         tries.said = Some(pending.cause.clone());
         if let Err(error) = self.wait(name, &pending) {
-            warn!(instance = %name, "{name}: {:#}", anyhow::Error::from(error));
+            warn!(instance = %name, "{name}: {error:#}");
         }
     }
 
@@ -178,17 +202,16 @@ impl Admission {
                 let cure = text!("upgrade the agent there", "升级那边的 agent");
                 return self.by_report(seeker, channel, &own, tries, (why, cure)).await;
             }
-            Err(error) => return self.silence(seeker, &own, &error.in_words(), tries).await,
+            Err(error) => return self.silence(seeker, channel, &own, &error.in_words(), tries).await,
         };
         tries.silent = None;
         match self.compare(seeker, log, own.clone(), &other, tries).await {
             Ok(outcome) => Ok(outcome),
-            Err(PairError::Other(error)) => self.silence(seeker, &own, &error.in_words(), tries).await,
+            Err(PairError::Other(error)) => self.silence(seeker, channel, &own, &error.in_words(), tries).await,
             Err(error) => {
                 let why = format!("{:#}", anyhow::Error::from(error));
                 let cause = admission::finding::NOT_COMPARED.with(&[("host", &seeker.partner), ("why", &why)]);
-                let lacks = self.lacks(seeker);
-                Ok(Attempt::Waits(Pending { cause, end: Some(own.end), lacks }))
+                Ok(Attempt::Waits(Pending { cause, end: Some(own.end), lacks: false }))
             }
         }
     }
@@ -201,55 +224,21 @@ impl Admission {
         other: &Extent,
         tries: &mut Tries,
     ) -> Result<Attempt, PairError> {
-        match seeker.launch.role {
-            Role::Slave => repair::slave(self, seeker, log, own, other).await,
-            _ => repair::master(self, seeker, log, own, other, tries).await,
+        if seeker.launch.role == Role::Slave {
+            let pair = Pair { local: &seeker.log, side: Side::Slave, remote: log };
+            return match fork(&pair, &other.forks, other, &own).await? {
+                Some(from) => self.leave_branch(seeker, log, (from..own.end, other), Redelivery::All).await,
+                None => repair::slave(self, seeker, log, own, other).await,
+            };
         }
-    }
-
-    /// Returns whether the other member is known to have what this one lacks.
-    fn lacks(&self, seeker: &Seeker<'_>) -> bool {
-        self.pending(&seeker.launch.instance).is_some_and(|pending| pending.lacks)
-    }
-
-    /// Decides while the other host does not answer.
-    async fn silence(
-        &self,
-        seeker: &Seeker<'_>,
-        own: &Extent,
-        why: &Text,
-        tries: &mut Tries,
-    ) -> anyhow::Result<Attempt> {
-        let since = tries.silent.get_or_insert_with(Instant::now).elapsed();
-        let waits = |cause: Cause, lacks: bool| Ok(Attempt::Waits(Pending { cause, end: Some(own.end), lacks }));
-        if let Some(pending) = self.pending(&seeker.launch.instance).filter(|pending| pending.lacks) {
-            // One member is known to have more than the other. Silence, however long, does not change that.
-            if seeker.launch.role == Role::Slave {
-                return waits(pending.cause, true);
-            }
-            let ahead = pending.cause.values.get("ahead").or_else(|| pending.cause.values.get("total")).cloned();
-            let ahead = ahead.unwrap_or_else(|| text!("an unknown amount", "不知道多少").into());
-            let cause = seeker.member().behind(&ahead, &why, None);
-            return waits(cause, true);
+        let forks = branches::of(seeker.launch).unwrap_or_default().forks(seeker.partner);
+        let pair = Pair { local: &seeker.log, side: Side::Master, remote: log };
+        // An emptied or restored store is not the one that began the branch.
+        let is_whole = self.reached(&seeker.launch.instance).is_ok_and(|reached| reached <= own.end);
+        if is_whole && fork(&pair, &forks, &own, other).await?.is_some() {
+            return Ok(Attempt::Granted(Grounds::Promoted));
         }
-        if !seeker.is_unclean().await? {
-            return Ok(Attempt::Granted(Grounds::Clean));
-        }
-        if since >= SILENCE {
-            return Ok(Attempt::Granted(Grounds::Alone));
-        }
-        let values: [(&str, &dyn Display); 4] = [
-            ("host", &seeker.partner),
-            ("why", &why),
-            ("seconds", &SILENCE.as_secs()),
-            ("instance", &seeker.launch.instance),
-        ];
-        let finding = if seeker.launch.role == Role::Slave {
-            admission::finding::WAITS_FOR_MASTER_HOST
-        } else {
-            admission::finding::WAITS_FOR_SLAVE
-        };
-        waits(finding.with(&values), false)
+        repair::master(self, seeker, log, own, other, tries).await
     }
 
     /// Decides by the public report of the other host's agent, because there is no channel to it.
@@ -265,7 +254,7 @@ impl Admission {
         let report: InstanceReport = match channel.report(name).await {
             Ok(Some(report)) => report,
             Ok(None) => return Ok(Attempt::Granted(Grounds::Reported)),
-            Err(why) => return self.silence(seeker, own, &why, tries).await,
+            Err(why) => return self.silence(seeker, channel, own, &why, tries).await,
         };
         let is_slave = seeker.launch.role == Role::Slave;
         let Some(end) = report.max_offset else {
@@ -274,6 +263,7 @@ impl Admission {
                 false => {
                     self.silence(
                         seeker,
+                        channel,
                         own,
                         &text!("its slave does not answer there yet", "它的从节点在那边还没有回答"),
                         tries,

@@ -4,7 +4,7 @@ use crate::{
     host::files::{self, FileError},
     store::{
         commit_log::{LocalLog, LogError},
-        mark,
+        divergence, mark,
     },
 };
 use rocketmq_agent_domain::{
@@ -33,6 +33,8 @@ pub(super) struct Tries {
     pub granted: BTreeMap<HostName, Grounds>,
     /// The timeline of the group in which they were asked.
     pub timeline: u64,
+    /// The hosts share a secret or certificates, so their agents can compare logs.
+    pub has_channel: bool,
     /// It has its place on this host.
     pub is_seated: bool,
     /// The cause that was reported last.
@@ -68,7 +70,13 @@ impl Seeker<'_> {
         let (min, end, file_size) = read.await?;
         let newest = self.instance.broker.as_ref().map_or(FIRST, ExpectedBroker::newest_timeline);
         let timeline = self.timeline;
-        Ok(Extent { role, min, end, file_size, running: false, serving: false, timeline, newest })
+        Ok(Extent { role, min, end, file_size, timeline, newest, ..Extent::default() })
+    }
+
+    /// Forgets that its log differed from the other member's, because it has given up that part.
+    pub fn forget_divergence(&self) {
+        // If the note stays, the next comparison of the running members removes it.
+        let _ = divergence::note(self.launch, self.partner).remove();
     }
 
     /// Returns whether its store was not closed cleanly.

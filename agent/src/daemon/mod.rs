@@ -45,7 +45,7 @@ use crate::{
     sync::{Cuts, Joins, RemoteReports},
     tasks::{
         acting, agreement, declared, former_masters, lost_hosts, new_masters, new_namesrvs, notify as tell, online,
-        probe, registration, rollout, wake_up,
+        probe, registration, rewind, rollout, wake_up,
     },
 };
 use rocketmq_agent_domain::{
@@ -186,6 +186,8 @@ impl Daemon {
         let book = synced.as_ref().map(|synced| Arc::clone(&synced.handle.book));
         let agreement =
             agreement::spawn(followers.desired.subscribe(), services.clone(), rounds.clone(), book, account);
+        let (aim, seen) = (followers.desired.subscribe(), services.clone());
+        rewind::spawn(aim, seen, rounds.clone(), changed.clone(), account);
         new_masters::spawn(followers.desired.subscribe(), report.subscribe(), changed.clone());
         new_namesrvs::spawn(followers.online.subscribe(), followers.nsaddr.clone());
         declared::spawn(followers.desired.subscribe(), report.subscribe());

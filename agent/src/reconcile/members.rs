@@ -6,19 +6,22 @@ use super::{Goal, Reconciler};
 use crate::{
     admission::Admission,
     host::clock,
-    store::{lost_tables, mark},
+    store::{branches, divergence, lost_tables, mark},
     supervise::Supervisor,
     tasks::agreement,
 };
 use rocketmq_agent_domain::{
-    admission::{Grounds, finding::PROMOTED},
-    desired::Instance,
+    admission::{
+        Grounds,
+        finding::{LOGS_NOT_COMPARED, PROMOTED},
+    },
+    desired::{Instance, launch::Launch},
     health::{
         finding::{SENDS_HELD, SLAVE_AHEAD},
         report::{HostReport, InstanceReport, State},
     },
     observed::Observed,
-    vocabulary::{InstanceName, Role},
+    vocabulary::{Cause, InstanceName, Role},
 };
 use std::time::Duration;
 use tracing::warn;
@@ -53,11 +56,16 @@ pub(super) fn tell(
             report.state = State::NotReady;
         }
     }
-    report.warnings.extend(admission.permit(name).and_then(|permit| permit.warning(clock::now())));
+    let all = branches::of(&instance.launch).unwrap_or_default();
+    let permit = admission.permit(name).filter(|permit| permit.grounds != Grounds::Alone || !all.is_settled());
+    report.warnings.extend(permit.and_then(|permit| permit.warning(clock::now())));
+    report.warnings.extend(instance.launch.partners.iter().filter_map(|host| all.warning(host)));
     // A broker that takes over from this one would lack the lost tables too.
     let lost = lost_tables::cause(&instance.launch, clock::in_words);
     let differs = differ.iter().filter(|((member, _), _)| member == name).map(|(_, cause)| cause.clone());
-    for cause in differs.chain(lost) {
+    let (not_compared, differs): (Vec<_>, Vec<_>) = differs.partition(|cause| LOGS_NOT_COMPARED.is(cause));
+    report.warnings.extend(not_compared);
+    for cause in differs.into_iter().chain(divergence::causes(&instance.launch)).chain(lost) {
         report.reasons.push(cause);
         if report.state == State::Ready {
             report.state = State::NotReady;
@@ -70,22 +78,30 @@ impl<S: Supervisor> Reconciler<S> {
     /// stops, takes back what it lacks, and starts. The slave returns when its master has what it has.
     pub(super) async fn keep_apart(&self, goal: &Goal, observed: &Observed, report: &HostReport) {
         for (name, at) in self.channels.cuts.take() {
-            if let Err(error) = self.admission.cut(&name, at) {
+            if let Some(Err(error)) = at.map(|at| self.admission.cut(&name, at)) {
                 warn!(instance = %name, "{name}: {:#}", anyhow::Error::from(error));
                 continue;
             }
-            self.stop_for_comparison(observed, &name, "its log ends in what is no whole message").await;
+            let why =
+                at.map_or("it has another branch than its master", |_| "its log ends in what is no whole message");
+            self.stop_for_comparison(observed, &name, why, None).await;
         }
-        let longer = |it: &&InstanceReport| it.reasons.iter().any(|cause| SLAVE_AHEAD.is(cause));
-        for instance in report.instances.iter().filter(longer) {
+        for instance in &report.instances {
             let name = &instance.instance;
-            if goal.desired.instance(name).is_none_or(|it| it.launch.partners.is_empty()) {
+            let Some(Instance { launch, .. }) = goal.desired.instance(name).filter(|it| !it.launch.partners.is_empty())
+            else {
                 continue;
+            };
+            if let (Role::Master, Some(pid), Some(end)) = (instance.role, instance.pid, instance.max_offset) {
+                self.admission
+                    .note_end(name, pid, end)
+                    .unwrap_or_else(|error| warn!(instance = %name, "{name}: {error:#}"));
             }
+            let Some(cause) = instance.reasons.iter().find(|cause| SLAVE_AHEAD.is(cause)) else { continue };
             match instance.role {
-                Role::Slave => self.end_for_comparison(instance).await,
-                Role::Master if self.is_to_be_compared(name) => {
-                    self.stop_for_comparison(observed, name, "its slave has more than it").await;
+                Role::Slave => self.end_for_comparison(instance, cause).await,
+                Role::Master if self.is_to_be_compared(launch) => {
+                    self.stop_for_comparison(observed, name, "its slave has more than it", Some(cause)).await;
                 }
                 _ => {}
             }
@@ -100,31 +116,34 @@ impl<S: Supervisor> Reconciler<S> {
         }
     }
 
-    /// Returns false if a person has given up what the slave has.
-    fn is_to_be_compared(&self, name: &InstanceName) -> bool {
-        self.admission.permit(name).is_none_or(|permit| permit.grounds != Grounds::LossAccepted)
+    /// Returns false if a person has given up what the slave has, or if the slave is to leave its branch.
+    fn is_to_be_compared(&self, launch: &Launch) -> bool {
+        let permit = self.admission.permit(&launch.instance);
+        permit.is_none_or(|permit| permit.grounds != Grounds::LossAccepted) && !branches::is_open(launch)
     }
 
-    async fn end_for_comparison(&self, instance: &InstanceReport) {
+    async fn end_for_comparison(&self, instance: &InstanceReport, cause: &Cause) {
         let name = &instance.instance;
-        let Some(cause) = instance.reasons.iter().find(|cause| SLAVE_AHEAD.is(cause)) else { return };
         warn!(instance = %name, "{name}: ended before it acknowledges what it does not have: {}", cause.what);
         if let Err(error) = self.admission.hold(name, cause, instance.max_offset) {
-            warn!(instance = %name, "{name}: {:#}", anyhow::Error::from(error));
+            warn!(instance = %name, "{name}: {error:#}");
         }
         if let Err(error) = self.supervisor.end(name, cause).await {
             warn!(instance = %name, "{name} cannot be ended: {:#}", anyhow::Error::from(error));
         }
     }
 
-    async fn stop_for_comparison(&self, observed: &Observed, name: &InstanceName, why: &str) {
+    /// `lacks` is why the instance must not start on the other host's silence.
+    async fn stop_for_comparison(&self, observed: &Observed, name: &InstanceName, why: &str, lacks: Option<&Cause>) {
         if observed.processes.get(name).and_then(super::pid_of).is_none() {
             return;
         }
         warn!(instance = %name, "{name}: stopped and compared with the other member before it starts again: {why}");
-        if let Err(error) = self.admission.revoke(name) {
-            warn!(instance = %name, "{name}: {:#}", anyhow::Error::from(error));
-        }
+        let revoked = match lacks {
+            Some(cause) => self.admission.hold(name, cause, None),
+            None => self.admission.revoke(name).map_err(anyhow::Error::from),
+        };
+        revoked.unwrap_or_else(|error| warn!(instance = %name, "{name}: {error:#}"));
         if let Err(error) = self.supervisor.stop(name).await {
             warn!(instance = %name, "{name} cannot be stopped: {:#}", anyhow::Error::from(error));
         }

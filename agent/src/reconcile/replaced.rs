@@ -39,7 +39,7 @@ impl<S: Supervisor> Reconciler<S> {
             warn!(instance = %name, "{name}: stopped: {}", cause.what);
             let failed = |error: anyhow::Error| warn!(instance = %name, "{name}: {error:#}");
             // Hold it first, so that nothing starts it again if the agent dies meanwhile.
-            self.admission.hold(name, cause, None).unwrap_or_else(|error| failed(error.into()));
+            self.admission.hold(name, cause, None).unwrap_or_else(failed);
             self.supervisor.retire(name).await.unwrap_or_else(|error| failed(error.into()));
             self.supervisor.stop(name).await.unwrap_or_else(|error| failed(error.into()));
         }

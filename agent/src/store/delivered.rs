@@ -9,7 +9,10 @@ use crate::{
     },
     rocketmq::remoting,
 };
-use rocketmq_agent_domain::admission::offsets::{Offsets, furthest};
+use rocketmq_agent_domain::admission::{
+    offsets::{Offsets, furthest},
+    rewind::{QueueForks, clamp},
+};
 use serde::{Deserialize, Serialize, de::DeserializeOwned};
 use std::{collections::BTreeMap, path::Path};
 
@@ -76,6 +79,25 @@ impl Delivered {
             files::write_file(&store.join(TIMER), &checkpoint, MODE, None)
         })
     }
+}
+
+/// Returns the consumer offsets that a broker will load: those in its file, or else those in the copy beside it
+/// (`ConfigManager.load`).
+///
+/// # Errors
+/// Neither file can be read.
+pub fn consumed(store: &Path, account: Option<Account>) -> Result<Offsets, FileError> {
+    let read = |name: &str| table::<Offsets>(&store.join(name)).map(|table| table.offset_table);
+    let own = || read(CONSUMED).ok().filter(|offsets| !offsets.is_empty());
+    as_broker(store, account, || own().map_or_else(|| read(&format!("{CONSUMED}.bak")), Ok))
+}
+
+/// Moves a stopped broker's consumer offsets back to where their queues stood at a fork.
+///
+/// # Errors
+/// The file cannot be read or written. It is then unchanged.
+pub fn move_back(store: &Path, account: Option<Account>, forks: &QueueForks) -> Result<(), FileError> {
+    as_broker(store, account, || change(&store.join(CONSUMED), |own: &mut Offsets| clamp(own, forks)))
 }
 
 fn as_broker<T: Send>(

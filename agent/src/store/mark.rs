@@ -1,6 +1,6 @@
 //! The agent's note about a store: which broker it belongs to, and which timeline of the group.
 
-use super::state::StoreError;
+use super::{branches, state::StoreError};
 use crate::host::{clock, files};
 use rocketmq_agent_domain::{
     desired::{
@@ -49,6 +49,8 @@ pub fn join(
     timeline: u64,
     promoted_at: Option<Timestamp>,
 ) -> Result<(), StoreError> {
+    // A committed timeline outranks every branch.
+    branches::note(&launch.directory).remove()?;
     write(launch, &StoreMark { promoted_at, ..new(identity, timeline) })
 }
 
@@ -107,6 +109,11 @@ fn write(launch: &Launch, mark: &StoreMark) -> Result<(), StoreError> {
 /// The note cannot be read.
 pub fn timeline(launch: &Launch) -> Result<u64, StoreError> {
     Ok(read(launch)?.map_or(FIRST, |mark| mark.timeline))
+}
+
+/// Returns when an instance's store was promoted to master, if that is known.
+pub fn promoted_at(launch: &Launch) -> Option<Timestamp> {
+    read(launch).ok()??.promoted_at
 }
 
 /// Returns until when a promoted broker refuses messages. None if that time has passed, if it was never promoted, or if

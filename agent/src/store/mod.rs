@@ -2,9 +2,11 @@
 
 pub mod alone;
 pub mod branches;
+mod checkpoint;
 pub mod commit_log;
 pub mod copies;
 pub mod delivered;
+pub mod divergence;
 pub mod elected;
 pub mod exported;
 pub mod lost_tables;

@@ -3,6 +3,7 @@
 //!
 //! If this fails, it is reported, and the master starts with its own offsets.
 
+use super::{branches, checkpoint, rewind};
 use crate::{
     host::{
         accounts::Account,
@@ -81,7 +82,10 @@ pub async fn carry(
     has_all: bool,
 ) {
     // A broker's files are always read and written as its account, whoever the caller is.
-    if !unprivileged::run(owner, || file(store).exists()).unwrap_or(false) {
+    if let Err(error) = unprivileged::run(owner, || checkpoint::advance(store)).flatten() {
+        tracing::warn!("a recovery of {} may take long: {error}", store.display());
+    }
+    if has_other_branch(folder) || !unprivileged::run(owner, || file(store).exists()).unwrap_or(false) {
         return;
     }
     let client = Client::new(TIMEOUT);
@@ -104,8 +108,18 @@ pub async fn carry(
     }
 }
 
+/// Returns whether the slaves of the master in this folder may have offsets of a lost branch. They copy their master's
+/// within a minute, and a rewind lasts longer than that.
+pub fn has_other_branch(folder: &Path) -> bool {
+    let is_open = branches::note(folder).read().map_or(true, |all| all.is_some_and(|all| all.is_open()));
+    is_open || rewind::note_in(folder).read().is_ok_and(|order| order.is_some_and(|order| order.is_applied))
+}
+
 /// Returns the furthest offsets that any slave has, and a slave that answered.
-async fn newest(client: &Client, slaves: &[SocketAddr]) -> Result<(SocketAddr, Offsets), RemotingError> {
+///
+/// # Errors
+/// No slave answers.
+pub async fn newest(client: &Client, slaves: &[SocketAddr]) -> Result<(SocketAddr, Offsets), RemotingError> {
     let asked = slaves.iter().map(|slave| async {
         let offsets = Broker::new(client, slave.to_string(), TIMEOUT).consumer_offsets().await?;
         Ok((*slave, offsets))
@@ -181,12 +195,20 @@ pub fn warning(launch: &Launch, account: Option<Account>) -> Option<Cause> {
 /// Returns the end of a queue, below the store's folder of consume queues. It is 0 if nothing was ever stored in the
 /// queue. `None` if the queue cannot be read or is of another kind (`BatchConsumeQueue`, 5.0.0-5.5.0).
 pub(super) fn end_of(queues: &Path, topic: &str, queue: u32) -> Option<i64> {
+    if is_rocksdb(queues) {
+        return None;
+    }
     let batches = queues.with_file_name("batchconsumequeue").join(topic);
     match end(&queues.join(topic).join(queue.to_string())) {
         Ok(end) => Some(end.unwrap_or_default()),
         Err(error) if error.kind() == io::ErrorKind::NotFound && !batches.exists() => Some(0),
         Err(_) => None,
     }
+}
+
+/// Returns whether a folder of consume queues is one database (`RocksDBConsumeQueueStore`, 5.2.0-5.5.0).
+pub(super) fn is_rocksdb(queues: &Path) -> bool {
+    queues.join("CURRENT").is_file()
 }
 
 /// Returns the end of a consume queue: the first empty entry of its last file. None if the queue has no file.
@@ -258,6 +280,14 @@ mod tests {
         let beyond = remoting::from_json(br#"{"T@g":{0:12}}"#).unwrap();
         assert_eq!(take_over(&store, slave, &beyond, false).unwrap().unwrap().beyond, 1);
         assert_eq!(take_over(&store, slave, &beyond, true).unwrap().unwrap().queues, 1);
+    }
+
+    #[test]
+    fn the_end_of_a_queue_in_rocksdb_is_unknown() {
+        let queues = tempfile::tempdir().unwrap();
+        assert_eq!(end_of(queues.path(), "Orders", 0), Some(0));
+        fs::write(queues.path().join("CURRENT"), "MANIFEST-000005").unwrap();
+        assert_eq!(end_of(queues.path(), "Orders", 0), None);
     }
 
     #[test]

@@ -2,10 +2,15 @@
 
 use super::{notes::Note, state::StoreError};
 use rocketmq_agent_domain::{admission::rewind::Rewind, desired::launch::Launch, vocabulary::Role};
+use std::path::Path;
 
 /// Returns an instance's note.
 pub fn note(launch: &Launch) -> Note<Rewind> {
-    Note::new(&launch.directory, "rewind")
+    note_in(&launch.directory)
+}
+
+pub(super) fn note_in(home: &Path) -> Note<Rewind> {
+    Note::new(home, "rewind")
 }
 
 /// Orders a rewind, in addition to one that has not ended.

@@ -1,6 +1,6 @@
 //! Inspects a broker's store without changing it.
 
-use super::mark;
+use super::{checkpoint, mark, offsets};
 use crate::{
     host::{
         accounts::Account,
@@ -78,13 +78,22 @@ fn look(mark: Option<StoreMark>, identity: &StoreIdentity, account: Option<Accou
         logs: logs(&identity.root)?,
         identity: files::read(&identity.root.join("brokerIdentity"))?
             .map(|bytes| String::from_utf8_lossy(&bytes).into_owned()),
-        has_consume_queues: !files::entries(&identity.root.join("consumequeue"))?.is_empty(),
+        has_consume_queues: has_queues(&identity.root)?,
         strangers: match account.map(|account| owners::strangers(&identity.root, account)) {
             Some(Ok(found)) => found.map(|found| found.to_string()),
             Some(Err(error)) => return Err(files::failed(files::Doing::Read, &identity.root)(error).into()),
             None => None,
         },
     })
+}
+
+/// Returns whether a store has queues with messages. RocksDB makes its files before the first message.
+fn has_queues(root: &Path) -> Result<bool, FileError> {
+    let queues = root.join("consumequeue");
+    match offsets::is_rocksdb(&queues) {
+        true => checkpoint::shows_messages(root).map_err(files::failed(files::Doing::Read, root)),
+        false => Ok(!files::entries(&queues)?.is_empty()),
+    }
 }
 
 /// How much of the end of a log is read, in bytes.
@@ -179,6 +188,17 @@ fn has_log_files(folder: &Path) -> Result<bool, StoreError> {
 mod tests {
     use super::*;
     use std::fs;
+
+    #[test]
+    fn a_rocksdb_store_has_queues_only_after_its_first_message() {
+        let root = tempfile::tempdir().unwrap();
+        fs::create_dir(root.path().join("consumequeue")).unwrap();
+        fs::write(root.path().join("consumequeue/CURRENT"), "MANIFEST-000005").unwrap();
+        fs::write(root.path().join("checkpoint"), [0; 4096]).unwrap();
+        assert!(!has_queues(root.path()).unwrap());
+        fs::write(root.path().join("checkpoint"), [1; 4096]).unwrap();
+        assert!(has_queues(root.path()).unwrap());
+    }
 
     #[test]
     fn a_torn_topics_file_is_left_for_the_copy_beside_it_as_rocketmq_does() {

@@ -8,18 +8,21 @@
 //! | `GET /log/GROUP/bytes?from=…&to=…` | the bytes |
 //! | `GET /log/GROUP/delivered` | [`Delivered`] |
 //! | `POST /log/GROUP/cut?at=…` | restarts the slave, which cuts off an incomplete message that begins there |
+//! | `POST /log/GROUP/rejoin` | restarts the slave, which is compared first |
+//! | `POST /log/GROUP/rewind?at=…` | moves the master's consumers back to a fork |
 
 use super::{LinkError, client::Link};
 use crate::{
-    host::{accounts::Account, web::Refusal},
+    host::{accounts::Account, clock, web::Refusal},
     rocketmq::{
         acl,
         remoting::{Broker, Client},
     },
     store::{
-        commit_log::{Hash, LocalLog, Log, LogError, PIECE},
+        branches,
+        commit_log::{Hash, LocalLog, Log, LogError, PIECE, Source},
         delivered::Delivered,
-        mark,
+        mark, rewind,
     },
     supervise::has_open_store,
 };
@@ -27,6 +30,7 @@ use axum::http::StatusCode;
 use bytes::Bytes;
 use hyper::Method;
 use rocketmq_agent_domain::{
+    admission::rewind::Rewind,
     desired::{Desired, ExpectedBroker, Instance, launch::StoreFormat},
     language::Text,
     placement::timeline::FIRST,
@@ -53,21 +57,21 @@ const PATIENCE: Duration = Duration::from_secs(60);
 /// Limit on reading a log for other hosts, in bytes per second. The brokers of this host need the rest of the disk.
 const A_SECOND: u64 = 128 << 20;
 
-/// Instances that must restart to cut their commit logs.
+/// Slaves that must restart to be compared, each with the offset at which its log is cut first.
 #[derive(Debug, Default)]
 pub struct Cuts {
-    wanted: Mutex<BTreeMap<InstanceName, u64>>,
+    wanted: Mutex<BTreeMap<InstanceName, Option<u64>>>,
     changed: Notify,
 }
 
 impl Cuts {
-    fn want(&self, instance: &InstanceName, at: u64) {
+    fn want(&self, instance: &InstanceName, at: Option<u64>) {
         self.wanted.lock().unwrap_or_else(PoisonError::into_inner).insert(instance.clone(), at);
         self.changed.notify_one();
     }
 
     /// Returns and clears the requested cuts: the offset for each instance.
-    pub fn take(&self) -> BTreeMap<InstanceName, u64> {
+    pub fn take(&self) -> BTreeMap<InstanceName, Option<u64>> {
         std::mem::take(&mut self.wanted.lock().unwrap_or_else(PoisonError::into_inner))
     }
 
@@ -88,7 +92,7 @@ pub struct Logs {
     turn: Arc<Turn<()>>,
 }
 
-/// The offset at which a log must be cut.
+/// The offset at which a log must be cut, or has forked.
 #[derive(Deserialize)]
 pub(super) struct Cut {
     pub at: u64,
@@ -152,8 +156,20 @@ impl Logs {
             Ok((files.min(), end, files.file_size()))
         });
         let (min, end, file_size) = read.await.map_err(|error| failed(chain(&error)))?;
+        let forks = branches::of(&member.launch).map_err(|error| failed(chain(&error)))?.forks(from);
         let (role, serving) = (member.launch.role, serving.is_some());
-        Ok(Extent { role, min, end, file_size, running, serving, timeline, newest })
+        Ok(Extent {
+            role,
+            min,
+            end,
+            file_size,
+            running,
+            serving,
+            timeline,
+            newest,
+            forks,
+            promoted_at: mark::promoted_at(&member.launch),
+        })
     }
 
     async fn end_of_broker(&self, member: &Instance) -> Option<u64> {
@@ -206,14 +222,7 @@ impl Logs {
 
     pub(super) async fn cut(&self, group: &str, from: &HostName, at: u64) -> Result<(), Refusal> {
         let conflict = |why: Text| Refusal(StatusCode::CONFLICT, why);
-        let member = self.member(group, from)?;
-        if member.launch.role != Role::Slave {
-            return Err(conflict(text!(
-                "this host's member of {group} is its {}",
-                "这台主机上 {group} 的成员是它的 {}",
-                member.launch.role
-            )));
-        }
+        let member = self.member_as(Role::Slave, group, from)?;
         let end = self
             .end_of_broker(&member)
             .await
@@ -227,8 +236,27 @@ impl Logs {
                 "{group} 的日志在 {at} 处有完整的消息，或什么也没有"
             )));
         }
-        self.cuts.want(&member.launch.instance, at);
+        self.cuts.want(&member.launch.instance, Some(at));
         Ok(())
+    }
+
+    pub(super) fn rejoin(&self, group: &str, from: &HostName) -> Result<(), Refusal> {
+        self.cuts.want(&self.member_as(Role::Slave, group, from)?.launch.instance, None);
+        Ok(())
+    }
+
+    pub(super) fn rewind(&self, group: &str, from: &HostName, fork: u64) -> Result<(), Refusal> {
+        let launch = self.member_as(Role::Master, group, from)?.launch;
+        let at = mark::promoted_at(&launch).unwrap_or_else(clock::now);
+        let order = Rewind { fork, at, ceilings: BTreeMap::new(), may_lack_groups: false, is_applied: false };
+        rewind::order(&launch, order).map_err(|error| failed(chain(&error)))
+    }
+
+    fn member_as(&self, role: Role, group: &str, from: &HostName) -> Result<Instance, Refusal> {
+        let member = self.member(group, from)?;
+        let is = member.launch.role;
+        let why = || text!("this host's member of {group} is its {is}", "这台主机上 {group} 的成员是它的 {is}");
+        if is == role { Ok(member) } else { Err(Refusal(StatusCode::CONFLICT, why())) }
     }
 }
 
@@ -300,11 +328,25 @@ impl RemoteLog {
     pub async fn cut(&self, at: u64) -> Result<(), LinkError> {
         self.ask(Method::POST, &format!("/cut?at={at}")).await.map(drop)
     }
+
+    /// Restarts the slave, which leaves its branch before it starts again.
+    ///
+    /// # Errors
+    /// The host refused the request, or has an older agent.
+    pub async fn rejoin(&self) -> Result<(), LinkError> {
+        self.ask(Method::POST, "/rejoin").await.map(drop)
+    }
+
+    /// Moves the master's consumers back to the fork at this offset.
+    ///
+    /// # Errors
+    /// The host refused the request, or has an older agent.
+    pub async fn rewind(&self, at: u64) -> Result<(), LinkError> {
+        self.ask(Method::POST, &format!("/rewind?at={at}")).await.map(drop)
+    }
 }
 
 impl Log for RemoteLog {
-    type Error = PairError;
-
     async fn hashes(&self, range: Range<u64>) -> Result<Vec<Hash>, PairError> {
         let body = self.ask(Method::GET, &format!("/hashes?from={}&to={}", range.start, range.end)).await?;
         let (hashes, rest) = body.as_chunks();
@@ -313,6 +355,10 @@ impl Log for RemoteLog {
             _ => Err(LinkError::Body(text!("its list of hashes is incomplete", "它的校验和列表不完整")).into()),
         }
     }
+}
+
+impl Source for RemoteLog {
+    type Error = PairError;
 
     async fn bytes(&self, range: Range<u64>) -> Result<Vec<u8>, PairError> {
         let body = self.ask(Method::GET, &format!("/bytes?from={}&to={}", range.start, range.end)).await?;

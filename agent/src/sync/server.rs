@@ -240,6 +240,8 @@ fn router(peer: Peer) -> Router {
         .route("/log/{group}/bytes", get(bytes))
         .route("/log/{group}/delivered", get(delivered))
         .route("/log/{group}/cut", post(cut))
+        .route("/log/{group}/rejoin", post(rejoin))
+        .route("/log/{group}/rewind", post(rewind))
         .with_state(peer)
 }
 
@@ -367,4 +369,14 @@ async fn cut(
 ) -> Result<(), Refusal> {
     let (logs, from) = peer.logs()?;
     logs.cut(&group, &from, at).await
+}
+
+async fn rejoin(State(peer): State<Peer>, Path(group): Path<String>) -> Result<(), Refusal> {
+    let (logs, from) = peer.logs()?;
+    logs.rejoin(&group, &from)
+}
+
+async fn rewind(State(peer): State<Peer>, Path(group): Path<String>, Query(fork): Query<Cut>) -> Result<(), Refusal> {
+    let (logs, from) = peer.logs()?;
+    logs.rewind(&group, &from, fork.at)
 }

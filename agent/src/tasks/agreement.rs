@@ -5,22 +5,26 @@
 //! messages at the same offsets, yet RocketMQ calls it in sync. The comparison is cheap: it reads what both logs must
 //! have, piece by piece, each piece once. While it lags behind, it also compares the last bytes.
 
+mod branch;
+
 use super::probe::{Service, Services};
 use crate::{
     host::{accounts::Account, clock},
     store::{
+        branches,
         commit_log::{Comparison, LocalLog, Log, Pair, Side, compare},
+        divergence::{self, Divergence},
         mark,
     },
     sync::{AddressBook, PairError, RemoteLog},
 };
 use rocketmq_agent_domain::{
-    admission::{Member, enough},
-    desired::{Desired, Instance},
+    admission::{Member, enough, finding::LOGS_NOT_COMPARED},
+    desired::{Desired, Instance, launch::Launch},
     health::facts::{BrokerFacts, PairFacts, ServiceFacts},
     placement::timeline::FIRST,
     rocketmq::commit_log::{Extent, TailState, WINDOW},
-    vocabulary::{Cause, HostName, InstanceName, Role, Size, Timestamp},
+    vocabulary::{Cause, HostName, InstanceName, Role, Size, Timestamp, chain},
 };
 use std::{
     collections::BTreeMap,
@@ -33,10 +37,14 @@ use tracing::{info, warn};
 
 /// The pause between two comparisons of one member.
 const EVERY: Duration = Duration::from_secs(20);
+/// The pause between two questions to the host of a slave that may not follow its master's branch.
+const SOON: Duration = Duration::from_secs(5);
+/// After this time, comparisons that fail are reported.
+const TOO_LONG: Duration = Duration::from_secs(300);
 /// The part at the end of both logs that is compared, in bytes.
 const TAIL: u64 = 64 << 10;
 
-/// The members whose log differs from that of the member on another host, each with the cause.
+/// What the last comparison found about a member and the one on another host, except for a [`Divergence`].
 pub type Differ = BTreeMap<(InstanceName, HostName), Cause>;
 
 /// The state for the members of this host.
@@ -57,6 +65,10 @@ struct Known {
     settled: Option<u64>,
     /// Everything up to this offset was compared; `None` before the first comparison.
     whole: Option<u64>,
+    /// Since when comparisons fail.
+    failing: Option<Instant>,
+    /// When a master's branch is looked at next.
+    branch_due: Instant,
 }
 
 /// Starts the task. `book` has the addresses of the other hosts, and is used only with a secret or certificates.
@@ -103,83 +115,89 @@ impl Task {
     }
 
     async fn look(&mut self, instance: &Instance, pid: u32, partner: &HostName, facts: &BrokerFacts, pair: &PairFacts) {
-        let name = &instance.launch.instance;
-        let (Some(book), Some(store)) = (&self.book, &instance.launch.store) else { return };
+        let (launch, name) = (&instance.launch, &instance.launch.instance);
+        let (Some(book), Some(store)) = (&self.book, &launch.store) else { return };
         let key = (name.clone(), partner.clone());
         let known = self.known.entry(key.clone()).or_insert_with(|| {
             let log = RemoteLog::new(partner.clone(), Arc::clone(book), store.broker.clone());
-            Known { pid, log, at: None, settled: None, whole: None }
+            let whole = divergence::note(launch, partner).read().ok().flatten().map(|found| found.offset);
+            Known { pid, log, at: None, settled: None, whole, failing: None, branch_due: Instant::now() }
         });
-        let Some(both) = both(facts, pair) else {
-            known.settled = None;
-            let (member, own) = (Member { instance: name, role: instance.launch.role, partner }, facts.runtime.known());
-            if let (Role::Master, Some(own)) = (member.role, own)
-                && known.at.is_none_or(|at| at.elapsed() >= EVERY)
-            {
-                known.at = Some(Instant::now());
-                let log = LocalLog::new(store.commit_log.clone(), self.account);
-                // Messages that a slave of an earlier timeline has beyond its master no longer belong to the group.
-                let timeline = mark::timeline(&instance.launch).unwrap_or(FIRST);
-                if let Some(ahead) = known.slave_ahead(&log, own.max_offset, timeline).await {
-                    let cause = member.slave_ahead(Size(ahead));
-                    self.differ.send_modify(|differ| drop(differ.insert(key, cause)));
-                }
-            }
+        let own = LocalLog::new(store.commit_log.clone(), self.account);
+        let member = Member { instance: name, role: launch.role, partner };
+        // Until then the logs may differ, and the agents heal that by themselves.
+        if member.role == Role::Master && known.has_open_branch(launch, partner, &own).await {
             return;
-        };
+        }
+        let both = both(facts, pair);
+        known.settled = known.settled.filter(|_| both.is_some());
         if known.at.is_some_and(|at| at.elapsed() < EVERY) {
             return;
         }
-        known.at = Some(Instant::now());
-        let settled = known.settled.replace(both.end);
-        let Some(end) = settled.map(|settled| settled.min(both.end)).filter(|end| *end > both.start) else { return };
-        let own = LocalLog::new(store.commit_log.clone(), self.account);
-        let member = Member { instance: name, role: instance.launch.role, partner };
-        match known.compare(&own, both.start..end, member.role).await {
-            Ok(None) => {
-                self.differ.send_if_modified(|differ| {
-                    let over = differ.remove(&key).is_some();
-                    if over {
-                        info!(instance = %name, "{name}: its commit log is the other member's again");
+        let found = match (both, facts.runtime.known()) {
+            (Some(both), _) => {
+                known.at = Some(Instant::now());
+                let settled = known.settled.replace(both.end).map(|settled| settled.min(both.end));
+                let Some(end) = settled.filter(|end| *end > both.start) else { return };
+                let compared = known.compare(&own, both.start..end, member.role).await;
+                known.failing = compared.is_err().then(|| known.failing.unwrap_or_else(Instant::now));
+                match compared {
+                    Ok(tails) => {
+                        record(launch, member, tails.and_then(|tails| differs(member, tails, facts, pair)));
+                        None
                     }
-                    over
-                });
+                    // A failed comparison proves neither difference nor agreement.
+                    Err(_) if known.failing.is_some_and(|since| since.elapsed() < TOO_LONG) => return,
+                    Err(error) => {
+                        let (minutes, why) = (TOO_LONG.as_secs() / 60, chain(&error));
+                        Some(LOGS_NOT_COMPARED.with(&[("host", partner), ("minutes", &minutes), ("why", &why)]))
+                    }
+                }
             }
-            Ok(Some(tails)) => self.tell(member, tails, facts, pair),
-            // A failed comparison proves neither difference nor agreement.
-            Err(error) => tracing::debug!(instance = %name, "{name}: {:#}", anyhow::Error::from(error)),
-        }
-    }
-
-    fn tell(&self, member: Member<'_>, tails: TailState, facts: &BrokerFacts, pair: &PairFacts) {
-        let name = member.instance;
-        let max = |end: Option<u64>| Extent {
-            role: member.role,
-            min: None,
-            end: end.unwrap_or_default(),
-            file_size: 0,
-            running: true,
-            serving: true,
-            timeline: FIRST,
-            newest: FIRST,
-        };
-        let own = max(facts.runtime.known().map(|runtime| runtime.max_offset));
-        let other = max(pair.partner.known().map(|partner| partner.max_offset));
-        // Before the end of both logs every difference counts, whichever member lacks the data.
-        let differs = match tails {
-            tails @ TailState::Diverged { .. } => tails,
-            tails => TailState::Diverged { at: tails.at(), master: Timestamp::default(), slave: Timestamp::default() },
-        };
-        let Some(cause) = member.diverged(differs, &own, &other, clock::in_words) else { return };
-        self.differ.send_if_modified(|differ| {
-            let key = (name.clone(), member.partner.clone());
-            let is_new = differ.get(&key).is_none_or(|known| known.values.get("offset") != cause.values.get("offset"));
-            if is_new {
-                warn!(instance = %name, cause = %cause.id, "{name}: {}", cause.what);
-                differ.insert(key, cause);
+            (None, Some(runtime)) if member.role == Role::Master => {
+                known.at = Some(Instant::now());
+                // Messages that a slave of an earlier timeline has beyond its master no longer belong to the group.
+                let timeline = mark::timeline(launch).unwrap_or(FIRST);
+                let Some(ahead) = known.slave_ahead(&own, runtime.max_offset, timeline).await else { return };
+                Some(member.slave_ahead(Size(ahead)))
             }
-            is_new
+            (None, _) => return,
+        };
+        self.differ.send_if_modified(|differ| match found {
+            Some(cause) => differ.insert(key, cause.clone()) != Some(cause),
+            None => differ.remove(&key).is_some(),
         });
+    }
+}
+
+/// Returns the finding for a difference. Before the end of both logs every one counts, whichever member lacks the data.
+fn differs(member: Member<'_>, tails: TailState, facts: &BrokerFacts, pair: &PairFacts) -> Option<Divergence> {
+    let max = |end: Option<u64>| Extent { end: end.unwrap_or_default(), ..Extent::default() };
+    let own = max(facts.runtime.known().map(|runtime| runtime.max_offset));
+    let other = max(pair.partner.known().map(|partner| partner.max_offset));
+    let differs = match tails {
+        tails @ TailState::Diverged { .. } => tails,
+        tails => TailState::Diverged { at: tails.at(), master: Timestamp::default(), slave: Timestamp::default() },
+    };
+    Some(Divergence { offset: tails.at(), cause: member.diverged(differs, &own, &other, clock::in_words)? })
+}
+
+/// Keeps the result of a comparison on disk, where the loop reads it.
+fn record(launch: &Launch, member: Member<'_>, found: Option<Divergence>) {
+    let (name, note) = (member.instance, divergence::note(launch, member.partner));
+    let written = match found {
+        Some(found) if note.read().ok().flatten().is_none_or(|known| known.offset != found.offset) => {
+            warn!(instance = %name, cause = %found.cause.id, "{name}: {}", found.cause.what);
+            note.write(&found)
+        }
+        None if note.exists() => {
+            info!(instance = %name, "{name}: its commit log is the other member's again");
+            note.remove()
+        }
+        _ => Ok(()),
+    };
+    if let Err(error) = written {
+        warn!(instance = %name, "{name}: {:#}", anyhow::Error::from(error));
     }
 }
 
@@ -200,6 +218,19 @@ fn pieces(whole: Option<u64>, both: &Range<u64>) -> [Range<u64>; 2] {
 }
 
 impl Known {
+    /// Returns whether a master had an open branch for its slave on `host`, and tries to close it.
+    async fn has_open_branch(&mut self, launch: &Launch, host: &HostName, own: &LocalLog) -> bool {
+        let forks = branches::of(launch).unwrap_or_default().forks(host);
+        if !forks.is_empty() && self.branch_due <= Instant::now() {
+            let settled = branch::settle(launch, (host, &forks), own, &self.log).await;
+            self.branch_due = Instant::now() + if settled.is_ok() { EVERY } else { SOON };
+            settled.unwrap_or_else(
+                |error| tracing::debug!(instance = %launch.instance, "its branch stays open: {error:#}"),
+            );
+        }
+        !forks.is_empty()
+    }
+
     /// Returns how many bytes a stopped slave is ahead of its master, whose last known end is `end`. The slave itself
     /// does not answer, but the agent on its host knows what is on its disk.
     async fn slave_ahead(&self, master: &LocalLog, end: u64, timeline: u64) -> Option<u64> {

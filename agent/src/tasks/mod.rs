@@ -14,5 +14,6 @@ pub mod online;
 pub mod probe;
 pub mod registration;
 pub mod resend;
+pub mod rewind;
 pub mod rollout;
 pub mod wake_up;

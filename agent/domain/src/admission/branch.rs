@@ -4,9 +4,10 @@
 //! Nothing can be committed while the other host is silent, so a branch has an id instead of the next number. A
 //! committed promotion outranks every branch. Otherwise the placed master's branch wins.
 
+use super::finding::OWN_TIMELINE;
 use crate::{
     rocketmq::commit_log::Extent,
-    vocabulary::{HostName, Timestamp},
+    vocabulary::{Cause, HostName, Timestamp},
 };
 use serde::{Deserialize, Serialize};
 use std::{collections::BTreeSet, ops::Range};
@@ -62,8 +63,20 @@ impl Branches {
         self.open_for(host).map(|branch| branch.offset).collect()
     }
 
-    pub fn is_empty(&self) -> bool {
-        self.0.is_empty()
+    /// Returns the warning that the slave on this host may have messages of another branch.
+    pub fn warning(&self, host: &HostName) -> Option<Cause> {
+        let Branch { id, offset, .. } = self.open_for(host).next()?;
+        Some(OWN_TIMELINE.with(&[("id", id), ("offset", offset), ("host", host)]))
+    }
+
+    /// Returns whether any slave may not follow one of them.
+    pub fn is_open(&self) -> bool {
+        self.0.iter().any(|branch| !branch.open.is_empty())
+    }
+
+    /// Returns whether the master has begun a branch, and every slave follows it.
+    pub fn is_settled(&self) -> bool {
+        !self.0.is_empty() && !self.is_open()
     }
 }
 

@@ -47,6 +47,41 @@ findings! {
         "start the agent on {host}, or `rocketmq-agent start {instance} --accept-loss`"
         => "它没有正常关闭，而主机 {host} 没有说明它的从节点有什么：{why}。首次询问 {seconds} 秒后仍无回答，它就会启动",
         "启动 {host} 上的 agent，或运行 `rocketmq-agent start {instance} --accept-loss`";
+    WAITS_FOR_SLAVE_STRICTLY: "waits-for-slave",
+        "it was not shut down cleanly, and host {host} does not report what its slave has ({why}); with sync = \"strict\" it waits",
+        "start {host}. To give up what only the slave has: `rocketmq-agent start {instance} --accept-loss`"
+        => "它没有正常关闭，而主机 {host} 没有说明它的从节点有什么：{why}。sync = \"strict\" 时它会一直等待",
+        "启动 {host}。要放弃只有从节点才有的消息：`rocketmq-agent start {instance} --accept-loss`";
+    STORE_EMPTIED: "master-empty",
+        "its store is empty although it had messages, and host {host} does not report what its slave has ({why})",
+        "restore its store, or start {host} and promote the slave: `rocketmq-agent group promote {instance}`"
+        => "它的存储曾经有消息，现在却是空的，而主机 {host} 没有说明它的从节点有什么：{why}",
+        "把它的存储放回去，或者启动 {host} 并让从节点成为主节点：`rocketmq-agent group promote {instance}`";
+    STORE_OLDER: "store-older",
+        "its commit log is at least {size} shorter than it once was, and host {host} does not report what its slave has ({why})",
+        "start {host}: the master then fetches the rest. To give it up: `rocketmq-agent start {instance} --accept-loss`"
+        => "它的 commit log 比以前至少短 {size}，而主机 {host} 没有说明它的从节点有什么：{why}",
+        "启动 {host}，主节点就会取回其余的消息。要放弃它们：`rocketmq-agent start {instance} --accept-loss`";
+    SECOND_MASTER: "second-master",
+        "the broker at {address} is the master of its group, so it does not start as a second one",
+        "start rocketmq-agent on {host}: this host then gets the newer cluster file"
+        => "{address} 上的 broker 是它的组的主节点，所以它不会作为第二个主节点启动",
+        "启动 {host} 上的 rocketmq-agent，这台主机就会得到更新的集群文件";
+    NO_PREFIX: "waits-for-master-log",
+        "its master does not have the end of its commit log, and the agent on host {host} does not answer ({why})",
+        "start the agent on {host}"
+        => "它的主节点没有它的 commit log 的末尾，而主机 {host} 上的 agent 没有回答：{why}",
+        "启动 {host} 上的 agent";
+    OWN_TIMELINE: "own-timeline",
+        "it began timeline {id} at offset {offset} without an answer from host {host}; messages that only the slave there has cannot be read yet",
+        "bring {host} back: the agents then deliver these messages again"
+        => "它在没有主机 {host} 回答的情况下从偏移 {offset} 开始了时间线 {id}；只有那里的从节点才有的消息暂时读不到",
+        "让 {host} 恢复，agent 随后会重新投递这些消息";
+    LOGS_NOT_COMPARED: "logs-not-compared",
+        "its commit log has not been compared with the one on host {host} for {minutes} minutes or more: {why}",
+        "start the agent on {host}, and open its sync port"
+        => "它的 commit log 已经至少 {minutes} 分钟没有与主机 {host} 上的比较：{why}",
+        "启动 {host} 上的 agent，并开放它的同步端口";
     WAITS_FOR_MASTER_HOST: "waits-for-master-log",
         "it was not shut down cleanly, and host {host} does not report what its master has ({why}); it starts anyway {seconds} s after the first attempt",
         "start the agent on {host}"
@@ -109,7 +144,7 @@ findings! {
         "wait: the agent tries again every second"
         => "无法把它的 commit log 与 {host} 上另一个成员的比较：{why}", "会再次尝试";
     STARTED_ALONE: "started-alone",
-        "it was not shut down cleanly and started after {seconds} s without an answer from host {host}; it lacks messages that only the other member has",
+        "it was not shut down cleanly and started after {seconds} s without an answer from host {host}; it may lack messages that only the other member has",
         "bring {host} back; the logs are compared before replication continues"
         => "它没有正常关闭，在 {seconds} 秒没有主机 {host} 的回答之后启动：只有从节点才有的内容它没有",
         "让 {host} 恢复：从节点在跟随之前会先比较";

@@ -10,6 +10,7 @@ pub mod finding;
 pub mod offsets;
 pub mod rewind;
 pub mod seat;
+pub mod silence;
 
 use crate::{
     health,

@@ -34,7 +34,7 @@ pub struct Reset {
     pub group: String,
     pub queue: u32,
     pub offset: i64,
-    /// A stored offset was behind the fork. Slaves may have it too.
+    /// A stored offset was behind the fork.
     pub was_beyond: bool,
 }
 
@@ -103,7 +103,9 @@ impl Rewind {
     /// Ends the entries whose consumers have moved since they were set. A broker ignores commits until then.
     pub fn forget_moved(&mut self, present: &Offsets) {
         for (entry, queues) in &mut self.ceilings {
-            queues.retain(|queue, ceiling| present.get(entry).and_then(|it| it.get(queue)) == Some(ceiling));
+            queues.retain(|queue, ceiling| {
+                present.get(entry).and_then(|it| it.get(queue)).is_none_or(|it| it == ceiling)
+            });
         }
         self.ceilings.retain(|_, queues| !queues.is_empty());
     }

@@ -26,6 +26,8 @@ pub enum RequestCode {
     GetMaxOffset = 30,
     /// Reads the offset of a queue's oldest message (broker).
     GetMinOffset = 31,
+    /// Reads the message at an offset of the commit log (broker).
+    ViewMessageById = 33,
     /// Reads every group's consumer offsets (broker).
     GetAllConsumerOffset = 43,
     /// Reads how far each delay level has been delivered (broker).
@@ -48,6 +50,8 @@ pub enum RequestCode {
     DeleteTopicInNamesrv = 216,
     /// Reads one namespace of a NameServer's KV configuration.
     GetKvListByNamespace = 219,
+    /// Moves running consumers to another offset (broker).
+    InvokeBrokerToResetOffset = 222,
     /// Stores one message (broker). This is the short-key form of code 10.
     SendMessageV2 = 310,
     /// Changes configuration keys of a running NameServer.
@@ -94,6 +98,8 @@ impl RequestCode {
             Self::GetBrokerRuntimeInfo => "GET_BROKER_RUNTIME_INFO",
             Self::GetMaxOffset => "GET_MAX_OFFSET",
             Self::GetMinOffset => "GET_MIN_OFFSET",
+            Self::ViewMessageById => "VIEW_MESSAGE_BY_ID",
+            Self::InvokeBrokerToResetOffset => "INVOKE_BROKER_TO_RESET_OFFSET",
             Self::GetAllConsumerOffset => "GET_ALL_CONSUMER_OFFSET",
             Self::GetAllDelayOffset => "GET_ALL_DELAY_OFFSET",
             Self::PutKvConfig => "PUT_KV_CONFIG",

@@ -18,6 +18,8 @@
 //! | 201 | GET_ALL_SUBSCRIPTIONGROUP_CONFIG | broker | [`Broker::subscription_groups`] |
 //! | 200 | UPDATE_AND_CREATE_SUBSCRIPTIONGROUP | broker | [`Broker::create_subscription_group`] |
 //! | 30, 31 | GET_MAX_OFFSET, GET_MIN_OFFSET | broker | [`Broker::max_offset`], [`Broker::min_offset`] |
+//! | 33 | VIEW_MESSAGE_BY_ID | broker | [`Broker::message_at`] |
+//! | 222 | INVOKE_BROKER_TO_RESET_OFFSET | broker | [`Broker::reset_queue`], [`Broker::reset_consumers`] |
 //! | 310 | SEND_MESSAGE_V2 | broker | [`Broker::send`] |
 //! | 11 | PULL_MESSAGE | broker | [`Broker::pull`] |
 //! | 3005, 3010 | AUTH_LIST_USER, AUTH_LIST_ACL (5.3) | broker | [`Broker::users`], [`Broker::rights`] |
@@ -42,6 +44,7 @@ mod controller;
 mod credential;
 mod endpoint;
 mod error;
+mod fork;
 mod frame;
 mod ha_status;
 mod json;

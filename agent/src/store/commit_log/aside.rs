@@ -1,49 +1,149 @@
-//! Copies the end of a commit log into a separate file, before that end is removed because it no longer belongs to the
-//! group.
+//! Finds the messages of a lost branch in a commit log, and copies them into a separate file before the branch is cut
+//! off.
 
-use super::{Files, LocalLog, LogError};
-use crate::host::{files, unprivileged};
-use rocketmq_agent_domain::rocketmq::commit_log::{Frame, frame};
+use super::{Files, LocalLog, LogError, PIECE, Source};
+use crate::{
+    host::{files, unprivileged},
+    rocketmq::remoting::StoredMessage,
+};
+use bytes::Bytes;
+use rocketmq_agent_domain::{
+    admission::rewind::QueueForks,
+    rocketmq::commit_log::{Frame, frame},
+    vocabulary::Timestamp,
+};
 use std::{
     io::{self, Write},
     ops::Range,
     path::PathBuf,
 };
 
-/// Bytes to read before each write, plus at most one message.
-const AT_ONCE: usize = 4 << 20;
+/// Bytes to read at once, plus at most one message.
+const AT_ONCE: u64 = 4 << 20;
 
-/// Whole messages in the order of the log, without the fillers between files.
-struct Messages {
-    bytes: Vec<u8>,
-    count: u64,
-    /// The offset of the next message.
-    next: u64,
+/// A whole message as the log has it.
+struct Entry {
+    offset: u64,
+    stored_at: Timestamp,
+    bytes: Bytes,
 }
 
-fn read(files: &Files, from: u64, until: u64) -> Result<Messages, LogError> {
-    let mut found = Messages { bytes: Vec::new(), count: 0, next: from };
-    while found.next < until && found.bytes.len() < AT_ONCE {
-        let bytes = files.at(found.next)?;
-        found.next += match frame(&bytes, found.next) {
-            Frame::Message { size, .. } => {
-                found.bytes.extend(bytes);
-                found.count += 1;
+impl Entry {
+    fn end(&self) -> u64 {
+        self.offset + self.bytes.len() as u64
+    }
+
+    /// Notes its queue offset, if it is the first message of its queue.
+    fn note_in(&self, queues: &mut QueueForks) {
+        if let Some(message) = StoredMessage::read(&mut self.bytes.clone()) {
+            queues.entry((message.topic, message.queue_id)).or_insert(message.queue_offset);
+        }
+    }
+}
+
+/// Returns the next whole messages of a range, without the fillers between files, and the offset behind them.
+fn read(files: &Files, range: Range<u64>) -> Result<(Vec<Entry>, u64), LogError> {
+    let (mut entries, mut next) = (Vec::new(), range.start);
+    while next < range.end && next - range.start < AT_ONCE {
+        let bytes = files.at(next)?;
+        next += match frame(&bytes, next) {
+            Frame::Message { size, stored_at } => {
+                entries.push(Entry { offset: next, stored_at, bytes: bytes.into() });
                 size
             }
             Frame::Blank { size } => size,
-            Frame::Broken => files.after(found.next).unwrap_or(until).saturating_sub(found.next).max(1),
+            Frame::Broken => files.after(next).unwrap_or(range.end).saturating_sub(next).max(1),
         };
     }
-    Ok(found)
+    Ok((entries, next))
+}
+
+/// Some messages of a log.
+#[derive(Debug, Default, PartialEq, Eq)]
+pub struct Part {
+    pub ranges: Vec<Range<u64>>,
+    /// When the last one was stored.
+    pub newest: Timestamp,
+}
+
+impl Part {
+    fn add(&mut self, entry: &Entry) {
+        self.newest = entry.stored_at;
+        match self.ranges.last_mut().filter(|last| last.end == entry.offset) {
+            Some(last) => last.end = entry.end(),
+            None => self.ranges.push(entry.offset..entry.end()),
+        }
+    }
+}
+
+/// The messages behind a fork that the other log does not have.
+#[derive(Debug, Default, PartialEq, Eq)]
+pub struct Tail {
+    /// Those that were stored up to a given time.
+    pub early: Part,
+    pub late: Part,
+    /// Where their queues stood at the fork.
+    pub queues: QueueForks,
+}
+
+impl Tail {
+    /// Finds them in a range of this host's log. A slave that went on replicating also has messages of the other log
+    /// there. Without a time, all are late.
+    ///
+    /// # Errors
+    /// One of the logs cannot be read.
+    pub async fn survey<R, E>(own: &LocalLog, other: &R, range: Range<u64>, time: Option<Timestamp>) -> Result<Self, E>
+    where
+        R: Source<Error = E>,
+        E: From<LogError>,
+    {
+        let (mut tail, mut at) = (Self::default(), range.start);
+        while at < range.end {
+            let (entries, next) = own.with(move |files| read(files, at..range.end)).await?;
+            let (mut theirs, end) = (Vec::new(), entries.last().map_or(at, Entry::end));
+            while let from = at + theirs.len() as u64
+                && from < end
+            {
+                match other.bytes(from..end.min(from + PIECE)).await? {
+                    piece if piece.is_empty() => break,
+                    piece => theirs.extend(piece),
+                }
+            }
+            let place = |offset: u64| usize::try_from(offset - at).unwrap_or(usize::MAX);
+            for entry in entries.iter().filter(|it| theirs.get(place(it.offset)..place(it.end())) != Some(&it.bytes)) {
+                entry.note_in(&mut tail.queues);
+                let is_early = time.is_some_and(|time| entry.stored_at <= time);
+                if is_early { &mut tail.early } else { &mut tail.late }.add(entry);
+            }
+            at = next;
+        }
+        Ok(tail)
+    }
 }
 
 impl LocalLog {
-    /// Copies the whole messages of a range into a file that belongs to this process's account. Returns their number.
+    /// Returns the queue offset of each queue's first message from the boundary `from` on.
+    ///
+    /// # Errors
+    /// The log cannot be read.
+    pub async fn queues_at(&self, from: u64) -> Result<QueueForks, LogError> {
+        self.with(move |files| {
+            let (mut queues, mut at) = (QueueForks::new(), from);
+            while at < u64::MAX {
+                let (entries, next) = read(files, at..u64::MAX)?;
+                entries.iter().for_each(|entry| entry.note_in(&mut queues));
+                at = next;
+            }
+            Ok(queues)
+        })
+        .await
+    }
+
+    /// Copies the whole messages of some ranges into a file that belongs to this process's account. Returns their number.
     ///
     /// # Errors
     /// The log cannot be read, or the file cannot be written.
-    pub async fn copy_out(&self, range: Range<u64>, path: PathBuf) -> Result<u64, LogError> {
+    pub async fn copy_out(&self, ranges: Vec<Range<u64>>, path: PathBuf) -> Result<u64, LogError> {
         let Self { folder, account } = self.clone();
         let failed = {
             let path = path.clone();
@@ -52,12 +152,13 @@ impl LocalLog {
         let copied = tokio::task::spawn_blocking(move || {
             let mut count = 0;
             let written = files::write_with(&path, 0o640, None, |file| {
-                let mut at = range.start;
-                while at < range.end {
-                    let next = || read(&Files::open(&folder)?, at, range.end);
-                    let found = unprivileged::run(account, next)?.map_err(io::Error::other)?;
-                    file.write_all(&found.bytes)?;
-                    (at, count) = (found.next, count + found.count);
+                for mut range in ranges {
+                    while !range.is_empty() {
+                        let next = || read(&Files::open(&folder)?, range.clone());
+                        let (entries, next) = unprivileged::run(account, next)?.map_err(io::Error::other)?;
+                        entries.iter().try_for_each(|entry| file.write_all(&entry.bytes))?;
+                        (range.start, count) = (next, count + entries.len() as u64);
+                    }
                 }
                 Ok(())
             });

@@ -1,7 +1,7 @@
 //! Compares the content of a master's commit log with its slave's. One of the logs is on this host. The result
 //! describes the first place where they differ.
 
-use super::{Files, LocalLog, Log, LogError, PIECE, files::LONGEST_MESSAGE};
+use super::{Files, LocalLog, Log, LogError, PIECE, Source, files::LONGEST_MESSAGE};
 use rocketmq_agent_domain::rocketmq::commit_log::{
     HEADER, Search, TailState, compare_tails, first_difference, frame_size,
 };
@@ -113,8 +113,11 @@ where
     Ok(search.difference())
 }
 
-/// Returns the last message boundary at or below `offset`, before which both logs are equal.
-fn boundary(files: &Files, offset: u64) -> Result<u64, LogError> {
+/// Returns the last message boundary at or below `offset`.
+///
+/// # Errors
+/// A file cannot be read.
+pub fn boundary(files: &Files, offset: u64) -> Result<u64, LogError> {
     match files.start_of(offset) {
         Some(start) => files.walk(start, offset),
         None => Ok(offset),
@@ -122,7 +125,7 @@ fn boundary(files: &Files, offset: u64) -> Result<u64, LogError> {
 }
 
 /// Returns the bytes of the message at a boundary of a remote log, or fewer if there is no whole message.
-pub(super) async fn at<R: Log>(log: &R, offset: u64) -> Result<Vec<u8>, R::Error> {
+pub(super) async fn at<R: Source>(log: &R, offset: u64) -> Result<Vec<u8>, R::Error> {
     let bytes = log.bytes(offset..offset + PIECE).await?;
     let size = frame_size(bytes.get(..HEADER).unwrap_or_default(), u64::from(u32::MAX));
     match size.filter(|size| *size > bytes.len() as u64) {

@@ -4,7 +4,7 @@
 //! It can be interrupted at any moment and started again: data already written is then equal, and the rest is still
 //! missing.
 
-use super::{Files, LocalLog, Log, LogError, PIECE, compare::at};
+use super::{Files, LocalLog, LogError, PIECE, Source, compare::at};
 use rocketmq_agent_domain::{
     rocketmq::commit_log::{Frame, TailState, compare_tails, frame},
     vocabulary::Timestamp,
@@ -41,7 +41,7 @@ pub async fn fill<R, E>(
     mut progress: impl FnMut(u64),
 ) -> Result<Filled, E>
 where
-    R: Log<Error = E>,
+    R: Source<Error = E>,
     E: From<LogError>,
 {
     let (first, mut next) = (range.start, range.start);
@@ -107,7 +107,7 @@ fn write(files: &mut Files, from: u64, bytes: &[u8], end: u64, file_size: u64) -
 /// Copies a filler with all its bytes. They have no meaning, but both logs should be identical.
 async fn copy<R, E>(own: &LocalLog, other: &R, range: Range<u64>, file_size: u64) -> Result<(), E>
 where
-    R: Log<Error = E>,
+    R: Source<Error = E>,
     E: From<LogError>,
 {
     let mut next = range.start;

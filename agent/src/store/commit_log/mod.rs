@@ -5,13 +5,16 @@ mod aside;
 mod compare;
 mod files;
 mod fill;
+mod fork;
 #[cfg(test)]
 #[allow(clippy::unwrap_used, clippy::panic)]
 mod tests;
 
-pub use compare::{Comparison, Pair, Side, compare};
+pub use aside::Tail;
+pub use compare::{Comparison, Pair, Side, boundary, compare};
 pub use files::{Files, LogError};
 pub use fill::{Filled, fill};
+pub use fork::{departure, fork};
 
 use crate::host::{accounts::Account, unprivileged};
 use std::{future::Future, io, ops::Range, path::PathBuf, sync::Arc};
@@ -22,16 +25,19 @@ pub type Hash = [u8; 32];
 /// Most bytes to request at once. Small in tests, so that a failure can occur between any two pieces.
 pub const PIECE: u64 = if cfg!(test) { 700 } else { 1 << 20 };
 
-/// A commit log on this or another host.
-pub trait Log {
+/// The bytes of a commit log on this or another host.
+pub trait Source {
     type Error;
-
-    /// Returns the hashes of a range's chunks, up to the end of the log. The chunks are those of
-    /// [`rocketmq_agent_domain::rocketmq::commit_log::chunks`].
-    fn hashes(&self, range: Range<u64>) -> impl Future<Output = Result<Vec<Hash>, Self::Error>> + Send;
 
     /// Returns the bytes of a range of at most [`PIECE`] bytes, up to the end of the log.
     fn bytes(&self, range: Range<u64>) -> impl Future<Output = Result<Vec<u8>, Self::Error>> + Send;
+}
+
+/// A commit log that can be compared without reading all of it.
+pub trait Log: Source {
+    /// Returns the hashes of a range's chunks, up to the end of the log. The chunks are those of
+    /// [`rocketmq_agent_domain::rocketmq::commit_log::chunks`].
+    fn hashes(&self, range: Range<u64>) -> impl Future<Output = Result<Vec<Hash>, Self::Error>> + Send;
 }
 
 /// A commit log on this host.
@@ -65,11 +71,13 @@ impl LocalLog {
 }
 
 impl Log for LocalLog {
-    type Error = LogError;
-
     async fn hashes(&self, range: Range<u64>) -> Result<Vec<Hash>, LogError> {
         self.with(move |files| files.hashes(range)).await
     }
+}
+
+impl Source for LocalLog {
+    type Error = LogError;
 
     async fn bytes(&self, range: Range<u64>) -> Result<Vec<u8>, LogError> {
         self.with(move |files| files.bytes(range)).await

@@ -1,3 +1,5 @@
+mod forks;
+
 use super::*;
 use proptest::prelude::*;
 use rocketmq_agent_domain::{
@@ -90,12 +92,14 @@ impl Dying<'_> {
 }
 
 impl Log for Dying<'_> {
-    type Error = LogError;
-
     async fn hashes(&self, range: Range<u64>) -> Result<Vec<Hash>, LogError> {
         self.count()?;
         self.0.hashes(range).await
     }
+}
+
+impl Source for Dying<'_> {
+    type Error = LogError;
 
     async fn bytes(&self, range: Range<u64>) -> Result<Vec<u8>, LogError> {
         self.count()?;
@@ -197,11 +201,13 @@ fn whole_messages_on_both_sides_that_are_not_the_same_are_never_written_over() {
 struct Lying<'l>(&'l LocalLog);
 
 impl Log for Lying<'_> {
-    type Error = LogError;
-
     async fn hashes(&self, range: Range<u64>) -> Result<Vec<Hash>, LogError> {
         Ok(self.0.hashes(range).await?.into_iter().map(|hash| hash.map(|byte| !byte)).collect())
     }
+}
+
+impl Source for Lying<'_> {
+    type Error = LogError;
 
     async fn bytes(&self, range: Range<u64>) -> Result<Vec<u8>, LogError> {
         self.0.bytes(range).await

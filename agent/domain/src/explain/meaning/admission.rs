@@ -8,6 +8,10 @@ meanings! {
         "Before a member starts, its commit log is compared with the other member's." => "一个成员的 commit log 在启动前正在与另一个成员的比较。",
         "It starts in a moment. A large log takes some seconds." => "它马上会启动；大的日志要几秒。",
         "Wait." => "等待。";
+    "logs-not-compared":
+        "The agents could not compare the commit logs of two running members for some minutes." => "agent 已经几分钟无法比较两个运行中成员的 commit log。",
+        "RocketMQ does not notice when they differ, so nobody would." => "两者不同时 RocketMQ 不会发现，所以没有人会发现。",
+        "Start the agent on the other host. `rocketmq-agent doctor` checks the sync port." => "启动另一台主机上的 agent。`rocketmq-agent doctor` 会检查同步端口。";
     "loss-accepted":
         "An operator started the master without the messages that only its slave has (`start --accept-loss`)." => "有人启动了主节点，放弃了只有从节点才有的内容（`start --accept-loss`）。",
         "The master lacks these messages. Its slave is not started, because it would acknowledge messages that it does not have." => "那些消息不在主节点上；从节点不会启动，否则它会确认自己没有的内容。",
@@ -32,6 +36,10 @@ meanings! {
         "The commit logs of two members have files of different lengths." => "两个成员的 commit log 的文件长度不同。",
         "RocketMQ copies bytes, including the ends of files, so it cannot replicate between them." => "RocketMQ 按字节复制，包括文件末尾：它们之间无法复制。",
         "Set mappedFileSizeCommitLog to the same value for both: the one with which the older store was created." => "把两者的 mappedFileSizeCommitLog 设为相同的值，与较早的存储建立时一样。";
+    "own-timeline":
+        "A master started without an answer from its slave's host, and so began a timeline of its own." => "主节点在没有从节点主机回答的情况下启动，因此开始了自己的时间线。",
+        "The slave may have acknowledged messages that the master lost. Consumers get them only after its return." => "从节点可能有主节点丢失的已确认消息。从节点回来之后，消费者才能收到它们。",
+        "Bring the slave's host back. The agents then deliver these messages again: `docs/power-loss.md`." => "让从节点的主机恢复。agent 随后会重新投递这些消息：`docs/power-loss.md`。";
     "promoted":
         "A slave was promoted to master of its group. It accepts no sends for a minute." => "从节点成为了它的组的主节点。一分钟内它不接收发送。",
         "Consumers may have read messages that it never received. They move back to its end first; otherwise they would skip new messages." => "消费者可能读过它从未收到的消息。这些消费者要先回到它的末尾，否则会跳过新消息。",
@@ -40,6 +48,10 @@ meanings! {
         "Another host took over this host's place while it was down." => "这台主机离开期间，别的主机接替了它。",
         "Two masters would serve one group under one name, and its messages would be split between them." => "两个主节点会以同一个名字服务同一个组，消息会被分到两边。",
         "Run `rocketmq-agent remove`. Or add the host to cluster.toml again: its brokers then follow the present masters." => "`rocketmq-agent remove`；或者把这台主机重新加入 cluster.toml，它的 broker 会跟随现在的主节点。";
+    "second-master":
+        "A broker or a NameServer shows that the group has another master, and no agent says which one is right." => "某个 broker 或 NameServer 表明这个组另有主节点，而没有 agent 说明哪一个是对的。",
+        "Two masters would split the messages of the group between them." => "两个主节点会把组的消息分开。",
+        "Start the agent on the other master's host. A NameServer forgets a master that is gone within two minutes." => "启动另一个主节点所在主机上的 agent。NameServer 会在两分钟内忘记已经消失的主节点。";
     "slave-cut":
         "A slave's log ends in an incomplete message. The slave restarts to cut it off." => "从节点的末尾不是完整的消息，正在重启它以截掉这部分。",
         "Its master waits for this, because the slave would otherwise acknowledge more than the master sent." => "它的主节点在等待，否则从节点会确认比主节点发送的更多。",
@@ -52,6 +64,10 @@ meanings! {
         "A member that was not shut down cleanly started without an answer from the other member's host." => "没有正常关闭的主节点在没有从节点主机回答的情况下启动了。",
         "It lacks messages that only the other member has." => "只有从节点才有的内容它没有。",
         "Bring the other host back. The logs are compared before replication continues." => "让从节点的主机恢复；从节点在跟随之前会先比较。";
+    "store-older":
+        "A master's commit log is shorter than it once was, for example after a restore from a copy." => "主节点的 commit log 比以前短，例如从副本恢复之后。",
+        "If it started now, it would hide the newer messages that its slave has." => "照原样启动，它会隐藏从节点上较新的消息。",
+        "Start the slave's host: the master then fetches them. To give them up, run `rocketmq-agent start INSTANCE --accept-loss`." => "启动从节点的主机，主节点就会取回这些消息。`rocketmq-agent start INSTANCE --accept-loss` 会放弃它们。";
     "store-set-aside":
         "A slave copies all messages of its master again. Its old store was moved to a folder." => "从节点正在重新复制主节点的全部消息。它以前的存储已移到一个目录里。",
         "That folder takes up disk space." => "那个目录占用磁盘空间。",
@@ -83,7 +99,7 @@ meanings! {
     "waits-for-master-log":
         "A slave that was not shut down cleanly waits until its master's host reports what the master has." => "没有正常关闭的从节点在等主节点的主机说明主节点有什么。",
         "The slave may have lost the end of its log, which its master has." => "它可能丢了日志的末尾，而主节点有。",
-        "Start the agent on the master's host. After a minute without an answer, the slave starts." => "启动主节点主机上的 agent；一分钟没有回答之后它会启动。";
+        "Start the agent on the master's host. After a minute without an answer from the agent or its broker, the slave starts." => "启动主节点主机上的 agent；agent 和它的 broker 一分钟都没有回答之后，从节点会启动。";
     "waits-for-new-master":
         "The group continues from the store of another host. This member follows it as soon as a master runs there." => "这个组从另一台主机的存储继续。那个存储有了主节点之后，这个成员就会跟随它。",
         "This member may have messages that are no longer part of the group." => "它可能有已不属于这个组的消息。",
@@ -95,5 +111,5 @@ meanings! {
     "waits-for-slave":
         "A master that was not shut down cleanly waits until its slave's host reports what the slave has." => "没有正常关闭的主节点在等从节点的主机说明从节点有什么。",
         "The master may have lost acknowledged messages that the slave still has." => "它可能丢了从节点还有的已确认消息。",
-        "Start the agent on the slave's host. After a minute without an answer, the master starts." => "启动从节点主机上的 agent；一分钟没有回答之后主节点会启动。";
+        "Start the agent on the slave's host. After a minute without an answer, the master starts, unless sync is strict." => "启动从节点主机上的 agent；一分钟没有回答之后主节点会启动，sync 为 strict 时除外。";
 }

@@ -13,7 +13,7 @@ pub use message::{Frame, HEADER, frame, frame_size};
 pub use search::{CHUNK, Search, WINDOW, chunks, first_difference};
 pub use tail_state::{TailState, compare_tails};
 
-use crate::vocabulary::Role;
+use crate::vocabulary::{Role, Timestamp};
 use serde::{Deserialize, Serialize};
 
 /// The extent of a member's commit log, as its host's agent reports it. Offsets are bytes since the first message of
@@ -36,6 +36,12 @@ pub struct Extent {
     /// The newest timeline that its host knows.
     #[serde(default = "first")]
     pub newest: u64,
+    /// Of a master: where it began timelines by itself that the asking host's slave may not follow.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub forks: Vec<u64>,
+    /// Of a master: when it was promoted.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub promoted_at: Option<Timestamp>,
 }
 
 fn first() -> u64 {
@@ -46,7 +52,18 @@ impl Default for Extent {
     /// Returns the extent of a stopped slave that has no file.
     fn default() -> Self {
         let (timeline, newest) = (first(), first());
-        Self { role: Role::Slave, min: None, end: 0, file_size: 0, running: false, serving: false, timeline, newest }
+        Self {
+            role: Role::Slave,
+            min: None,
+            end: 0,
+            file_size: 0,
+            running: false,
+            serving: false,
+            timeline,
+            newest,
+            forks: Vec::new(),
+            promoted_at: None,
+        }
     }
 }
 

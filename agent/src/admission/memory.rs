@@ -1,0 +1,106 @@
+//! What admission must remember across boots: how far a master's log once reached, and that a member lacks messages.
+//! Both lie in the agent's state folder, so they outlive a data disk that is replaced or restored.
+
+use super::{Admission, read};
+use crate::{
+    host::unprivileged,
+    store::{commit_log::Files, notes::Note},
+};
+use rocketmq_agent_domain::{
+    admission::Pending,
+    vocabulary::{Cause, InstanceName},
+};
+use std::{
+    path::Path,
+    sync::PoisonError,
+    time::{Duration, Instant},
+};
+
+/// After this time a message is on the disk in every flush mode: RocketMQ flushes within 10 s, the kernel within 35 s.
+const ON_DISK: Duration = Duration::from_secs(60);
+/// The suffix of the copy beside the permits, which a broker's unit can read.
+const REACHED: &str = ".reached";
+/// So many bytes at the end of a message are never all zero: its topic or its properties are there.
+const LAST_BYTES: u64 = 64;
+
+/// The end of a running master's log, which is not certain to be on the disk yet.
+#[derive(Debug, Clone, Copy)]
+pub(super) struct Sighting {
+    pid: u32,
+    end: u64,
+    at: Instant,
+}
+
+impl Admission {
+    fn reached_note(&self, name: &InstanceName) -> Note<u64> {
+        Note::new(&self.settings.state_dir, &format!("{name}.reached"))
+    }
+
+    fn lacks_note(&self, name: &InstanceName) -> Note<Cause> {
+        Note::new(&self.settings.state_dir, &format!("{name}.lacks"))
+    }
+
+    /// Returns how far a master's log once reached on the disk; 0 if that is unknown.
+    pub(super) fn reached(&self, name: &InstanceName) -> anyhow::Result<u64> {
+        Ok(self.reached_note(name).read()?.unwrap_or_default())
+    }
+
+    pub(super) fn set_reached(&self, name: &InstanceName, end: u64) -> anyhow::Result<()> {
+        if self.reached(name).ok() != Some(end) {
+            self.reached_note(name).write(&end)?;
+        }
+        if read(&self.path(name, REACHED)).unwrap_or(0) != end {
+            self.write(&self.path(name, REACHED), &end)?;
+        }
+        Ok(())
+    }
+
+    /// Takes in the end of a running master's log. It is recorded a minute later; that the log has messages, at once.
+    ///
+    /// # Errors
+    /// The note cannot be written.
+    pub fn note_end(&self, name: &InstanceName, pid: u32, end: u64) -> anyhow::Result<()> {
+        let mut sightings = self.sightings.lock().unwrap_or_else(PoisonError::into_inner);
+        let sure = match sightings.get(name).filter(|last| last.pid == pid && last.end > 0) {
+            Some(last) if last.at.elapsed() < ON_DISK => return Ok(()),
+            Some(last) => last.end,
+            None => end.min(1),
+        };
+        sightings.insert(name.clone(), Sighting { pid, end, at: Instant::now() });
+        self.set_reached(name, sure.max(self.reached(name).unwrap_or_default()))
+    }
+
+    /// Returns whether a log is known to end before what it once reached.
+    pub(super) fn is_older(&self, name: &InstanceName, log: &Path) -> bool {
+        let Some(reached) = read::<u64>(&self.path(name, REACHED)).filter(|end| *end > LAST_BYTES) else {
+            return false;
+        };
+        let is_blank = || {
+            let files = Files::open(log).ok().filter(|files| files.min().is_none_or(|min| min < reached))?;
+            Some(files.bytes(reached - LAST_BYTES..reached).ok()?.iter().all(|byte| *byte == 0))
+        };
+        unprivileged::run(self.account, is_blank).ok().flatten() == Some(true)
+    }
+
+    /// Returns why the other member is known to have other or more messages.
+    pub(super) fn lacks(&self, name: &InstanceName) -> anyhow::Result<Option<Cause>> {
+        // An older agent kept this only beside the permits.
+        let of_this_boot = self.pending(name).filter(|pending| pending.lacks).map(|pending| pending.cause);
+        Ok(self.lacks_note(name).read()?.or(of_this_boot))
+    }
+
+    /// Keeps the cause of a wait that silence must not end.
+    pub(super) fn note_lacks(&self, name: &InstanceName, pending: &Pending) -> anyhow::Result<()> {
+        let note = self.lacks_note(name);
+        if pending.lacks && note.read().ok().flatten().is_none_or(|known| known.id != pending.cause.id) {
+            note.write(&pending.cause)?;
+        }
+        Ok(())
+    }
+
+    /// Forgets what a member lacked, because it may start with a log that ends here.
+    pub(super) fn begins_at(&self, name: &InstanceName, end: u64) -> anyhow::Result<()> {
+        self.lacks_note(name).remove()?;
+        self.set_reached(name, self.reached(name).unwrap_or_default().min(end))
+    }
+}

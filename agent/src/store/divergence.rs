@@ -1,0 +1,27 @@
+//! The note that two running members differ. It lasts until a comparison finds them equal from that offset on, or
+//! until the slave gives up that part of its log.
+
+use super::notes::Note;
+use rocketmq_agent_domain::{
+    desired::launch::Launch,
+    vocabulary::{Cause, HostName},
+};
+use serde::{Deserialize, Serialize};
+
+/// A difference between this host's member and the one on another host.
+#[derive(Debug, Serialize, Deserialize)]
+pub struct Divergence {
+    /// The message boundary from which the logs differ.
+    pub offset: u64,
+    pub cause: Cause,
+}
+
+/// Returns the note about the member on `partner`.
+pub fn note(launch: &Launch, partner: &HostName) -> Note<Divergence> {
+    Note::new(&launch.directory, &format!("diverged-from-{partner}"))
+}
+
+/// Returns how a member is known to differ from those that it replicates with.
+pub fn causes(launch: &Launch) -> impl Iterator<Item = Cause> {
+    launch.partners.iter().filter_map(|partner| Some(note(launch, partner).read().ok()??.cause))
+}
