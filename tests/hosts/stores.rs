@@ -81,7 +81,8 @@ pub fn diverged_survives_restarts_of_both_agents_and_a_longer_log(lab: &mut Lab)
 pub fn a_rocksdb_broker_without_messages_restarts(lab: &mut Lab) {
     assert_eq!(lab.instance("vm1", GROUP).unwrap().max_offset, Some(0));
     let pid = lab.pid("vm1", GROUP);
-    lab.vm("vm1").signal(pid, "TERM");
+    lab.vm("vm1").ok(&["rocketmq-agent", "stop", GROUP, "--now"]);
+    lab.vm("vm1").exec(&["timeout", "20", "rocketmq-agent", "start", GROUP]);
     poll(LONG, "the broker runs again", || match lab.instance("vm1", GROUP)? {
         it if it.pid.is_some_and(|now| now != pid) => Ok(()),
         it => Err(format!("{:?}", it.reasons)),
