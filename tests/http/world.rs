@@ -66,6 +66,7 @@ pub fn instance(instance: &str, role: Role, address: &str) -> InstanceReport {
         in_sync_at: None,
         timeline: None,
         sync_lowered: None,
+        fences: Default::default(),
         restart_pending: false,
         rollout: None,
         failures: 0,

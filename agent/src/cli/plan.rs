@@ -8,7 +8,11 @@ use crate::{
     reconcile::{Installer, observe, with_adopted},
     rocketmq::{acl, masters, remoting::Broker},
     supervise::embedded,
-    tasks::{declared::Missing, disk_gate::with_sends_held},
+    tasks::{
+        declared::Missing,
+        fences::{HostFences, Running},
+        rollout::recorded_holds,
+    },
 };
 use rocketmq_agent_domain::{
     desired::Desired,
@@ -17,6 +21,7 @@ use rocketmq_agent_domain::{
     placement::{MASTER_ID, Placement},
     plan::{Plan, Step, plan},
     rocketmq::{online::live, properties},
+    rollout::order,
     topology::Topology,
     vocabulary::{Fact, Role},
 };
@@ -42,11 +47,13 @@ impl PlanCommand {
     pub(super) async fn run(self, settings: Settings) -> anyhow::Result<ExitCode> {
         let file = self.file.as_deref().unwrap_or(&settings.cluster_file);
         let goal = goal::of_file(&settings, file)?;
-        let desired = with_adopted(with_sends_held(&goal.desired));
-        let name = &desired.host;
         let account = accounts::run_as(settings.embedded.run_as)?;
-        let wanted = desired.instances.iter().map(|instance| &instance.launch.instance);
+        let wanted = goal.desired.instances.iter().map(|instance| &instance.launch.instance);
         let processes = embedded::look(&settings.state_dir, wanted);
+        let holds = recorded_holds(&settings.state_dir, &order(&goal.cluster.placement));
+        let desired =
+            with_adopted(HostFences::new(&goal.desired, &processes, &holds, &Running::new()).render(&goal.desired));
+        let name = &desired.host;
         // Assume that there is a master: what a proxy waits for is only seen when it is to start.
         let observed = observe(&desired, processes, Fact::Known(true), &Installer::default(), account).await;
         let plan = plan(&desired, &observed);

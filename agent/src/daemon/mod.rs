@@ -197,11 +197,13 @@ impl Daemon {
         let (peers, seen) = (Arc::clone(&followers.peers), report.subscribe());
         tell::spawn(settings.notify_file.clone(), &settings.state_dir, peers, seen);
         lost_hosts::spawn(followers.online.subscribe(), rounds.clone());
-        registration::spawn(followers.online.subscribe(), pids.subscribe());
+        let permissions = online::Permissions::default();
+        registration::spawn(followers.online.subscribe(), pids.subscribe(), permissions.clone());
         wake_up::spawn(followers.online.subscribe(), services.clone(), rounds.clone());
-        online::spawn(followers.online.subscribe(), services.clone(), rounds, reports.clone(), changed.clone());
         let (state_dir, aim) = (settings.state_dir.clone(), followers.rollout.subscribe());
-        let rollout = rollout::spawn(state_dir, aim, report.subscribe(), ordered, reports, changed);
+        let rollout = rollout::spawn(state_dir, aim, report.subscribe(), ordered, reports.clone(), changed.clone());
+        let probed = (services.clone(), rounds, changed);
+        let fenced = online::spawn(followers.online.subscribe(), probed, rollout.clone(), reports, permissions);
         let alive = {
             let (heartbeat, notify) = (Arc::clone(&heartbeat), Arc::clone(&notify));
             Box::new(move || {
@@ -210,7 +212,7 @@ impl Daemon {
             })
         };
         let seen = report.subscribe();
-        let channels = Channels { services, has_master, pids, report, rollout, agreement, cuts, alive };
+        let channels = Channels { services, has_master, pids, report, rollout, fenced, agreement, cuts, alive };
         let reconciler = Reconciler {
             supervisor,
             installer: Installer::default(),

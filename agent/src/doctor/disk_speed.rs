@@ -61,8 +61,8 @@ fn judge_latency(latency: Duration, there: &Path) -> Finding {
         true => Finding::warn(
             said,
             text!(
-                "use a faster disk for base_dir, find out what else writes there (iostat -x), or keep flushDiskType = ASYNC_FLUSH",
-                "为 base_dir 使用更快的磁盘，找出还有什么在写（iostat -x），或保持 flushDiskType = ASYNC_FLUSH"
+                "use a faster disk for base_dir, or find out what else writes there (iostat -x): sends wait for this disk with SYNC_FLUSH, and while a sync master is alone",
+                "为 base_dir 使用更快的磁盘，或找出还有什么在写（iostat -x）：使用 SYNC_FLUSH 时，以及同步主节点独自确认期间，发送都要等这块磁盘"
             ),
         ),
         false => Finding::ok(said),

@@ -10,7 +10,7 @@ use crate::{
     rocketmq::acl::{self, KeyError},
     store::{mark, state::StoreError},
     supervise::{Supervisor, SupervisorError},
-    tasks::new_masters,
+    tasks::{fences, new_masters},
 };
 use rocketmq_agent_domain::{
     desired::{Desired, Owner},
@@ -68,6 +68,7 @@ pub async fn apply(
                     None => file.text.clone(),
                 };
                 let owner = file_owner(file, account);
+                fences::before_writing(desired, file)?;
                 files::write_file(path, text.as_bytes(), file.mode, owner)?;
                 info!(file = %path.display(), "wrote {}", path.display());
             }

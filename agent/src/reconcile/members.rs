@@ -11,23 +11,16 @@ use crate::{
     tasks::agreement,
 };
 use rocketmq_agent_domain::{
-    admission::{
-        Grounds,
-        finding::{LOGS_NOT_COMPARED, PROMOTED},
-    },
+    admission::{Grounds, finding::LOGS_NOT_COMPARED},
     desired::{Instance, launch::Launch},
     health::{
-        finding::{SENDS_HELD, SLAVE_AHEAD},
+        finding::SLAVE_AHEAD,
         report::{HostReport, InstanceReport, State},
     },
     observed::Observed,
     vocabulary::{Cause, InstanceName, Role},
 };
-use std::time::Duration;
 use tracing::warn;
-
-/// The fence of a promotion stays until the next round of the probe. Meanwhile it does not mean that the disk is full.
-const LIFTED_WITHIN: Duration = Duration::from_secs(15);
 
 /// Adds to an instance's report what it waits for, on what grounds it was started, and how it differs from the other
 /// member.
@@ -47,14 +40,6 @@ pub(super) fn tell(
             report.reasons = vec![pending.cause];
         }
         return;
-    }
-    let grace = if report.reasons.iter().any(|cause| SENDS_HELD.is(cause)) { LIFTED_WITHIN } else { Duration::ZERO };
-    if let Some(until) = mark::settles_at(instance).filter(|until| clock::now() < *until + grace) {
-        report.reasons.retain(|cause| !SENDS_HELD.is(cause));
-        report.reasons.push(PROMOTED.with(&[("time", &clock::in_words(until))]));
-        if report.state == State::Ready {
-            report.state = State::NotReady;
-        }
     }
     let all = branches::of(&instance.launch).unwrap_or_default();
     let permit = admission.permit(name).filter(|permit| permit.grounds != Grounds::Alone || !all.is_settled());

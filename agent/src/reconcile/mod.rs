@@ -28,13 +28,12 @@ use crate::{
     sync::Cuts,
     tasks::{
         agreement,
-        disk_gate::with_sends_held,
-        drained, new_masters,
+        fences::{self, HostFences},
         probe::{Pids, Services},
     },
 };
 use rocketmq_agent_domain::{
-    desired::{Desired, send_fence},
+    desired::Desired,
     health::{
         self, recovery,
         report::{HostReport, InstanceReport, State},
@@ -42,7 +41,7 @@ use rocketmq_agent_domain::{
     observed::{Observed, process::ProcessState},
     plan::{self, Blocked, Plan, Step, plan},
     rollout::{self, Stop, Turns},
-    vocabulary::{Cause, Fact, InstanceName, Role, Timestamp},
+    vocabulary::{Cause, Fact, InstanceName, Timestamp},
 };
 use std::{collections::BTreeMap, sync::Arc, time::Duration};
 use tokio::{sync::watch, time};
@@ -65,6 +64,8 @@ pub struct Channels {
     pub report: watch::Sender<Option<Arc<HostReport>>>,
     /// Whose turn it is in a roll-out.
     pub rollout: watch::Receiver<Turns>,
+    /// The fences of the brokers that answer.
+    pub fenced: watch::Receiver<fences::Running>,
     /// Members that differ from the other one of their group, and how.
     pub agreement: watch::Receiver<agreement::Differ>,
     /// Slaves to restart so that they cut their logs.
@@ -119,11 +120,8 @@ impl<S: Supervisor> Reconciler<S> {
             self.stop_superseded(goal, &processes).await;
         }
         let has_master = self.channels.has_master.borrow_and_update().clone();
-        let mut fenced = rollout::fenced(&self.channels.rollout.borrow());
-        let out_of_service = goal.desired.instances.iter().filter(|it| drained::is_fenced(&goal.desired, it));
-        fenced.extend(out_of_service.map(|it| it.launch.instance.clone()));
-        fenced.retain(|name| goal.desired.instance(name).is_some_and(|it| it.launch.role == Role::Master));
-        let mut desired = send_fence::read_only(with_adopted(with_sends_held(&goal.desired)), &fenced);
+        let fences = self.fences(&goal.desired, &processes);
+        let mut desired = with_adopted(fences.render(&goal.desired));
         if !replaced.is_empty() {
             desired.to_mut().instances.retain(|it| !replaced.contains_key(&it.launch.instance));
         }
@@ -135,7 +133,7 @@ impl<S: Supervisor> Reconciler<S> {
         }
         self.journal.log_blocked(&goal.desired.host, &plan);
         self.publish_pids(&observed);
-        let (mut report, hung) = self.report(goal, &observed, &plan);
+        let (mut report, hung) = self.report(goal, &observed, &plan, &fences);
         for (name, cause) in hung {
             if let Err(error) = self.supervisor.end(&name, &cause).await {
                 warn!(instance = %name, "{name} hangs and cannot be ended: {:#}", anyhow::Error::from(error));
@@ -171,6 +169,12 @@ impl<S: Supervisor> Reconciler<S> {
         self.journal.log(&report);
         self.channels.report.send_replace(Some(Arc::new(report)));
         !plan.steps.is_empty()
+    }
+
+    fn fences(&mut self, desired: &Desired, processes: &Processes) -> HostFences {
+        fences::note_promotions(desired);
+        let running = self.channels.fenced.borrow_and_update().clone();
+        HostFences::new(desired, processes, &self.channels.rollout.borrow().holds.clone(), &running)
     }
 
     /// Reports that everything is being stopped now.
@@ -256,7 +260,13 @@ impl<S: Supervisor> Reconciler<S> {
     }
 
     /// Returns the report, and the instances to end because they hang.
-    fn report(&mut self, goal: &Goal, observed: &Observed, plan: &Plan) -> (HostReport, Vec<(InstanceName, Cause)>) {
+    fn report(
+        &mut self,
+        goal: &Goal,
+        observed: &Observed,
+        plan: &Plan,
+        fences: &HostFences,
+    ) -> (HostReport, Vec<(InstanceName, Cause)>) {
         let mut hung = Vec::new();
         let services = self.channels.services.borrow_and_update();
         let turns = self.channels.rollout.borrow().clone();
@@ -283,15 +293,13 @@ impl<S: Supervisor> Reconciler<S> {
                 report.warnings.extend(offsets::warning(&instance.launch, self.account));
                 report.warnings.extend(resend::warnings(&instance.launch));
                 report.warnings.extend(alone::warning(&instance.launch));
+                fences.tell(instance, &mut report);
                 members::tell(&self.admission, &self.channels.agreement.borrow(), instance, &mut report);
                 report.restart_pending = plan.restart_pending.contains(name);
                 report.rollout = turns.turns.get(name).cloned();
                 rollout::forgive(&mut report);
                 let time = (clock::now(), clock::in_words);
                 health::drained::judge(goal.desired.drained.as_ref(), instance, facts, time, &mut report);
-                if new_masters::is_fenced(instance) {
-                    health::drained::is_new(instance, &mut report);
-                }
                 remember_end(&mut self.ends, name, process, &mut report);
                 let since = self.since.get(name).filter(|(state, _)| *state == report.state);
                 let since = since.map_or_else(clock::now, |(_, at)| *at);
@@ -346,6 +354,7 @@ impl<S: Supervisor> Reconciler<S> {
             () = self.channels.cuts.changed() => {}
             Ok(()) = self.channels.agreement.changed() => {}
             Ok(()) = self.channels.rollout.changed() => {}
+            Ok(()) = self.channels.fenced.changed() => {}
             () = time::sleep(pause) => {}
         }
     }

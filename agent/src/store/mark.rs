@@ -8,16 +8,13 @@ use rocketmq_agent_domain::{
         launch::{Launch, StoreIdentity},
         send_fence,
     },
+    health::fence::SETTLES,
     observed::StoreMark,
     placement::timeline::FIRST,
     vocabulary::Timestamp,
 };
 use std::{path::PathBuf, time::Duration};
 
-/// How long a promoted slave refuses messages. Consumers look for their master every 30 s
-/// (`ClientConfig.pollNameServerInterval`, 4.5-5.5.0). A consumer that has read further than the slave had copied would
-/// skip new messages stored at those offsets.
-const SETTLES: Duration = Duration::from_secs(60);
 /// How often the note of a slave in sync is updated.
 const NOTED_EVERY: Duration = Duration::from_secs(60);
 
@@ -116,19 +113,14 @@ pub fn promoted_at(launch: &Launch) -> Option<Timestamp> {
     read(launch).ok()??.promoted_at
 }
 
-/// Returns until when a promoted broker refuses messages. None if that time has passed, if it was never promoted, or if
-/// the cluster file sets the time.
+/// Returns until when a promoted broker refuses messages at least. None if that time has passed, if it was never promoted,
+/// or if the cluster file sets the time.
 pub fn settles_until(instance: &Instance) -> Option<Timestamp> {
-    settles_at(instance).filter(|until| clock::now() < *until)
-}
-
-/// Returns the same time, also after it has passed.
-pub fn settles_at(instance: &Instance) -> Option<Timestamp> {
     let broker = instance.broker.as_ref().filter(|broker| broker.timeline.is_some())?;
     if broker.config.contains_key(send_fence::KEY.name()) {
         return None;
     }
-    Some(read(&instance.launch).ok()??.promoted_at? + SETTLES)
+    Some(read(&instance.launch).ok()??.promoted_at? + SETTLES).filter(|until| clock::now() < *until)
 }
 
 /// Returns the note of a store, or None if it has none.

@@ -1,23 +1,15 @@
-//! Checks whether the brokers' stores have room for messages, and fences those of this host that have none. The rules
-//! are in `rocketmq_agent_domain::desired::send_fence`.
+//! Checks whether a broker's store has room for messages, and whether a full disk has left a gap in its log. The rules are
+//! in `rocketmq_agent_domain::desired::send_fence`.
 
-use crate::{
-    host::{files, untrusted},
-    store::mark,
-};
-use rocketmq_agent_domain::{
-    desired::{
-        Desired, Instance,
-        launch::{StoreFormat, StoreIdentity},
-        send_fence::{self, is_due, says_so},
-    },
-    rocketmq::properties,
+use crate::host::{files, untrusted};
+use rocketmq_agent_domain::desired::{
+    Instance,
+    launch::{StoreFormat, StoreIdentity},
 };
 use rustix::{
     fs::{SeekFrom, seek, statvfs},
     io::Errno,
 };
-use std::borrow::Cow;
 
 /// Returns the used part of the fullest disk that holds a broker's messages, 0.0 to 1.0. The rule is RocketMQ's
 /// (`UtilAll.getDiskPartitionSpaceUsedPercent`, 4.9.0-5.5.0). `None` if a disk cannot be read.
@@ -52,19 +44,6 @@ pub fn gap(store: &StoreIdentity, end: u64) -> Option<u64> {
         let is_gap = if *first == last { first + hole < end } else { seek(&file, SeekFrom::Data(hole)).is_ok() };
         is_gap.then_some(first + hole)
     })
-}
-
-/// Returns what this host should have now. The broker.conf of a broker with a full disk, or of one just promoted,
-/// fences sends. If the disk's state is unknown, the fence stays as it is.
-pub fn with_sends_held(desired: &Desired) -> Cow<'_, Desired> {
-    let brokers = desired.instances.iter().filter(|it| it.broker.is_some());
-    let held = brokers.filter(|instance| {
-        let before = || {
-            says_so(&properties::parse(&files::read(&send_fence::conf(instance)).ok().flatten().unwrap_or_default()))
-        };
-        mark::settles_until(instance).is_some() || is_due(instance, used(instance), before)
-    });
-    send_fence::fenced(desired, &held.map(|it| it.launch.instance.clone()).collect())
 }
 
 #[cfg(test)]

@@ -4,7 +4,7 @@ pub mod acting;
 pub mod agreement;
 pub mod declared;
 pub mod disk_gate;
-pub mod drained;
+pub mod fences;
 pub mod former_masters;
 pub mod lost_hosts;
 pub mod new_masters;

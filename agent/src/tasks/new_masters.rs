@@ -4,7 +4,7 @@
 //!
 //! If the cluster file names the other groups (`topics_from`), only these count, and the new master is fenced meanwhile.
 
-use super::{drained, probe};
+use super::probe;
 use crate::{
     host::files::{self, FileError},
     rocketmq::{
@@ -35,9 +35,6 @@ const TIMEOUT: Duration = Duration::from_secs(5);
 /// It cannot be written.
 pub fn note(instance: &Instance, is_empty: bool, acl: Option<&Acl>) -> Result<(), FileError> {
     let launch = &instance.launch;
-    if is_fenced(instance) {
-        drained::note(launch)?;
-    }
     // A slave copies topics from its master, and lacks only users.
     if !is_empty || launch.role == Role::Slave && !has_users(acl) {
         return Ok(());

@@ -2,15 +2,21 @@
 //! whether it waits for its disk, and keys that need no restart. It sends UPDATE_BROKER_CONFIG and reads the result back.
 //! A broker that can write its file rewrites it then, and the loop restores it.
 
+mod fence;
 mod replicas;
+#[cfg(test)]
+mod tests;
 mod writer;
 
+pub use fence::Permissions;
+
 use self::{
+    fence::Gate,
     replicas::Replicas,
     writer::{Config, Refused, Writer},
 };
 use super::{
-    disk_gate, drained,
+    fences::{self, Holds, Running},
     probe::{Changed, Service, Services},
     registration::{Introductions, introduce, is_missed},
 };
@@ -18,24 +24,22 @@ use crate::{
     peers::Peers,
     rocketmq::{
         acl,
-        remoting::{Broker, Client, OnlineKey},
+        remoting::{Broker, Client},
     },
-    store::mark,
     sync::RemoteReports,
 };
 use rocketmq_agent_domain::{
     cluster_file::choices::SyncPolicy,
-    desired::{
-        Desired, ExpectedBroker, Instance,
-        send_fence::{self, is_due, says_so},
-    },
+    desired::{Desired, ExpectedBroker, Instance},
     health::{
-        durability::Running,
-        facts::{BrokerFacts, MemberFacts, ServiceFacts},
+        cut_off::is_lowered,
+        facts::{BrokerFacts, ServiceFacts},
+        fence::Process,
         report::HostReport,
         sync_policy::may_be_cut_off,
     },
-    rocketmq::online::{Due, FENCED, Live, due},
+    rocketmq::online::{Due, Live, due},
+    rollout::Turns,
     vocabulary::{Fact, HostName, InstanceName},
 };
 use std::{
@@ -45,12 +49,10 @@ use std::{
     time::{Duration, Instant},
 };
 use tokio::sync::watch;
+use tracing::warn;
 
 /// The time limit for an answer of a broker.
 const TIMEOUT: Duration = Duration::from_secs(3);
-
-/// How long a master of a group that elects it reaches nobody before it refuses messages.
-const CUT_OFF: Duration = Duration::from_secs(10);
 
 /// What running brokers should have, and who else is in the cluster.
 #[derive(Debug)]
@@ -70,62 +72,41 @@ pub struct Goal {
     pub waits: bool,
 }
 
-/// Starts the task. Every round of the probe wakes it. `reports` asks the other agents if they can prove their
-/// identity.
+/// Starts the task, and returns the fences of the brokers that answer. Every round of the probe wakes it. `reports` asks
+/// the other agents if they can prove their identity.
 pub fn spawn(
     goals: watch::Receiver<Arc<Goal>>,
-    services: watch::Receiver<Services>,
-    rounds: watch::Receiver<()>,
+    (services, rounds, changed): (watch::Receiver<Services>, watch::Receiver<()>, Changed),
+    turns: watch::Receiver<Turns>,
     reports: Option<Arc<RemoteReports>>,
-    changed: Changed,
-) {
-    let (host, agents) = (goals.borrow().desired.host.clone(), goals.borrow().agents.clone());
-    let task = Task {
-        peers: Peers::new(host, agents).trusted(reports),
-        client: Client::new(TIMEOUT),
-        began: Instant::now(),
-        known: BTreeMap::new(),
-        changed,
-    };
+    permissions: Permissions,
+) -> watch::Receiver<Running> {
+    let task = Task::new(&goals.borrow(), turns, reports, changed, permissions);
+    let fenced = task.fenced.subscribe();
     tokio::spawn(task.run(goals, services, rounds));
+    fenced
 }
 
 /// What the task remembers about one process.
 #[derive(Debug, Default)]
 struct Known {
     pid: u32,
+    gate: Gate,
     replicas: Replicas,
     /// The wanted keys when the broker last ran with all of them.
     taken: Option<Live>,
     introductions: Introductions,
-    /// The controllers last counted other members as in sync, so sends wait for them.
-    waits_for_members: bool,
-    /// Since when it reaches neither a controller nor another member.
-    cut_off: Option<Instant>,
     refused: Refused,
-}
-
-impl Known {
-    /// Returns whether sends to this broker cannot succeed, because it is cut off from members that they wait for.
-    /// Clients should learn that at once, and not after 3 s for each send.
-    fn is_stuck(&mut self, members: Option<&MemberFacts>) -> bool {
-        let Some(members) = members else { return false };
-        if let Some(Fact::Known(sync)) = &members.sync {
-            self.waits_for_members = sync.in_sync.len() > 1;
-        }
-        if !members.reaches_nobody() {
-            self.cut_off = None;
-            return false;
-        }
-        self.cut_off.get_or_insert_with(Instant::now).elapsed() >= CUT_OFF && self.waits_for_members
-    }
 }
 
 /// What one round of the probe found of a broker that tells its configuration.
 struct Look<'l> {
     /// The time, by a clock that never goes back.
     now: Duration,
+    desired: &'l Desired,
+    holds: &'l Holds,
     instance: &'l Instance,
+    pid: u32,
     expected: &'l ExpectedBroker,
     facts: &'l BrokerFacts,
     config: &'l Config,
@@ -153,9 +134,28 @@ struct Task {
     began: Instant,
     known: BTreeMap<InstanceName, Known>,
     changed: Changed,
+    turns: watch::Receiver<Turns>,
+    permissions: Permissions,
+    fenced: watch::Sender<Running>,
 }
 
 impl Task {
+    fn new(
+        goal: &Goal,
+        turns: watch::Receiver<Turns>,
+        reports: Option<Arc<RemoteReports>>,
+        changed: Changed,
+        permissions: Permissions,
+    ) -> Self {
+        let inherited = turns.borrow().inherited.as_ref().and_then(|name| goal.desired.instance(name));
+        if let Some(Err(error)) = inherited.map(|instance| fences::claim(&instance.launch)) {
+            warn!("cannot take over the fence of a restart: {:#}", anyhow::Error::from(error));
+        }
+        let peers = Peers::new(goal.desired.host.clone(), goal.agents.clone()).trusted(reports);
+        let (client, began, fenced) = (Client::new(TIMEOUT), Instant::now(), watch::Sender::default());
+        Self { peers, client, began, known: BTreeMap::new(), changed, turns, permissions, fenced }
+    }
+
     async fn run(
         mut self,
         mut goals: watch::Receiver<Arc<Goal>>,
@@ -170,7 +170,6 @@ impl Task {
             let services = services.borrow().clone();
             self.known.retain(|name, known| services.get(name).is_some_and(|service| service.pid == known.pid));
             if !goal.waits {
-                drained::note_all(&goal.desired);
                 self.look(&goal, &services).await;
             }
         }
@@ -193,20 +192,25 @@ impl Task {
         for (instance, expected, pid, facts) in brokers {
             let name = &instance.launch.instance;
             let known = self.known.entry(name.clone()).or_insert_with(|| Known { pid, ..Known::default() });
+            let (now, holds) = (self.began.elapsed(), &self.turns.borrow().holds.clone());
             let Fact::Known(config) = &facts.config else {
                 known.replicas.forget();
+                known.gate.starts_with(|| fences::for_file(desired, instance, holds, Process::default()));
                 continue;
             };
-            let now = self.began.elapsed();
-            let look = Look { now, instance, expected, facts, config, hosts: &hosts, is_in_minority };
-            let is_stuck = known.is_stuck(facts.members.as_ref());
+            let hosts = &hosts;
+            let look = Look { now, desired, holds, instance, pid, expected, facts, config, hosts, is_in_minority };
             let broker = Broker::new(&self.client, instance.address.to_string(), TIMEOUT);
             let mut writer = Writer { broker, name, changed: &self.changed, refused: &mut known.refused };
-            fence(desired, &look, is_stuck, &mut writer).await;
+            if let Some(fenced) = known.gate.judge(&look) {
+                // The report names a fence before the broker shows it.
+                self.fenced.send_if_modified(|all| all.insert(name.clone(), fenced.clone()) != Some(fenced));
+                known.gate.apply(&look, &self.permissions, &mut writer).await;
+            }
             known.replicas.converge(&look, &mut writer).await;
             take_keys(&look, &mut known.taken, &mut writer).await;
             if look.is_of_release() && known.introductions.is_due(is_missed(expected, facts), Instant::now()) {
-                introduce(&writer.broker, name).await;
+                introduce(&writer.broker, name, &self.permissions).await;
             }
         }
     }
@@ -215,9 +219,7 @@ impl Task {
 /// Returns whether the answers of the other agents matter for a broker: whether one will bring a slave back, and whether
 /// this host still hears a majority.
 fn needs_hosts(goal: &Goal, expected: &ExpectedBroker, facts: &BrokerFacts) -> bool {
-    let is_lowered =
-        facts.config.known().and_then(Running::of).is_some_and(|it| it.waits_for < expected.in_sync as u32);
-    let does_without = is_lowered || expected.partners.iter().any(|partner| partner.is_drained);
+    let does_without = is_lowered(expected, facts) || expected.partners.iter().any(|partner| partner.is_drained);
     expected.replicas == Some(SyncPolicy::Available)
         && (facts.lacks_connection() || does_without && goal.config_hosts.len() > 2)
 }
@@ -232,26 +234,5 @@ async fn take_keys(look: &Look<'_>, taken: &mut Option<Live>, writer: &mut Write
             }
         }
         Due::Set(_) | Due::Drifted => {}
-    }
-}
-
-async fn fence(desired: &Desired, look: &Look<'_>, is_stuck: bool, writer: &mut Writer<'_>) {
-    let (instance, before) = (look.instance, says_so(look.config));
-    // The next start drops messages that were stored behind a gap.
-    let has_gap = look.facts.runtime.known().is_none_or(|runtime| runtime.gap.is_some());
-    let is_fenced = is_due(instance, disk_gate::used(instance), || before)
-        || before && has_gap
-        || is_stuck
-        || mark::settles_until(instance).is_some();
-    // Leave a value alone that somebody else has set.
-    let differs =
-        before != is_fenced && (before || look.config.get(send_fence::KEY.name()).is_some_and(|it| it == "0"));
-    if (differs || drained::is_noted(instance))
-        && let Some(mut config) = writer.read().await
-    {
-        let permission = drained::is_noted(instance).then(|| drained::permission(desired, instance, &config)).flatten();
-        let permission = permission.as_deref().map(|value| (OnlineKey::BrokerPermission, value));
-        let refusal = differs.then_some((send_fence::KEY, if is_fenced { FENCED } else { "0" }));
-        writer.set(&mut config, refusal.into_iter().chain(permission)).await;
     }
 }

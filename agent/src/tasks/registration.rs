@@ -2,17 +2,19 @@
 //! opens, because a round of the probe takes seconds while JVMs start. After each round, [`super::online`] tries again for
 //! every broker that [`is_missed`].
 
-use super::{online::Goal, probe::Pids};
+use super::{
+    online::{Goal, Permissions},
+    probe::Pids,
+};
 use crate::rocketmq::{
     acl,
-    remoting::{Broker, Client, NameServer, OnlineConfig, OnlineKey},
+    remoting::{Broker, Client, NameServer},
 };
 use futures_util::future::join_all;
 use rocketmq_agent_domain::{
     desired::{ExpectedBroker, Instance},
     health::facts::BrokerFacts,
     placement::MASTER_ID,
-    rocketmq::online::PERMISSION,
     vocabulary::{Fact, InstanceName},
 };
 use std::{
@@ -41,7 +43,7 @@ const INTRODUCTIONS: u8 = 6;
 const BETWEEN_INTRODUCTIONS: Duration = Duration::from_secs(2);
 
 /// Starts the task. Every new process wakes it.
-pub fn spawn(goals: watch::Receiver<Arc<Goal>>, mut pids: watch::Receiver<Pids>) {
+pub fn spawn(goals: watch::Receiver<Arc<Goal>>, mut pids: watch::Receiver<Pids>, permissions: Permissions) {
     tokio::spawn(async move {
         let mut starts: BTreeMap<u32, JoinHandle<()>> = BTreeMap::new();
         while pids.changed().await.is_ok() {
@@ -51,14 +53,16 @@ pub fn spawn(goals: watch::Receiver<Arc<Goal>>, mut pids: watch::Receiver<Pids>)
             ended.values().for_each(JoinHandle::abort);
             for (name, pid) in running {
                 let Some(instance) = goal.desired.instance(&name).filter(|it| it.version.is_5()) else { continue };
-                starts.entry(pid).or_insert_with(|| tokio::spawn(follow(instance.clone(), goals.clone())));
+                starts
+                    .entry(pid)
+                    .or_insert_with(|| tokio::spawn(follow(instance.clone(), goals.clone(), permissions.clone())));
             }
         }
     });
 }
 
 /// Waits for the port of a broker, and makes the broker register once. Leaves alone a broker that listens already.
-async fn follow(instance: Instance, goals: watch::Receiver<Arc<Goal>>) {
+async fn follow(instance: Instance, goals: watch::Receiver<Arc<Goal>>, permissions: Permissions) {
     let Some(expected) = instance.broker.as_ref().filter(|it| it.elections.is_none() && !it.is_acting()) else {
         return;
     };
@@ -74,7 +78,7 @@ async fn follow(instance: Instance, goals: watch::Receiver<Arc<Goal>>) {
     let (name, client) = (&instance.launch.instance, Client::new(TIMEOUT));
     acl::renew(&client, goal.desired.acl.as_ref(), &goal.desired.over_tls);
     if timeout(BY_ITSELF, is_due(&client, expected, &goal.desired.namesrvs)).await.unwrap_or(false) {
-        introduce(&Broker::new(&client, instance.address.to_string(), BY_ITSELF), name).await;
+        introduce(&Broker::new(&client, instance.address.to_string(), BY_ITSELF), name, &permissions).await;
     }
 }
 
@@ -110,18 +114,9 @@ pub(super) fn is_missed(expected: &ExpectedBroker, facts: &BrokerFacts) -> bool 
     }
 }
 
-/// Makes a broker register at once. It does so whenever its permission is set, even to the same value. That is read anew,
-/// because a roll-out may just have given it back.
-pub(super) async fn introduce(broker: &Broker, name: &InstanceName) {
-    let set_again = async {
-        let config = broker.config().await?;
-        let Some(permission) = config.get(PERMISSION) else { return Ok(()) };
-        let mut same = OnlineConfig::default();
-        // The broker's current value is valid.
-        let _ = same.set(OnlineKey::BrokerPermission, permission);
-        broker.update_config(&same).await
-    };
-    if let Err(error) = set_again.await {
+/// Makes a broker register at once.
+pub(super) async fn introduce(broker: &Broker, name: &InstanceName, permissions: &Permissions) {
+    if let Err(error) = permissions.set_again(broker, name).await {
         debug!(instance = %name, "{name} registers later: {error}");
     }
 }

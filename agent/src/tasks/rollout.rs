@@ -1,5 +1,5 @@
-//! This host's part of a roll-out, beside the loop. The task asks the other agents, keeps its record on disk, and takes
-//! and restores a master's write permission. It publishes [`Turns`], and the loop stops the instances that they name.
+//! This host's part of a roll-out, beside the loop. The task asks the other agents, and keeps its record on disk. It
+//! publishes [`Turns`]: the loop stops the instances that they name, and [`super::online`] fences their masters.
 //! The rules are in `rocketmq_agent_domain::rollout`.
 
 mod orders;
@@ -7,7 +7,7 @@ mod requests;
 
 pub use orders::{ByHand, Order, Progress, Wanted};
 
-use super::{probe, rollout::orders::Orders};
+use super::{fences::Holds, probe, rollout::orders::Orders};
 use crate::{
     host::{
         clock,
@@ -25,7 +25,7 @@ use rocketmq_agent_domain::{
         turn::{Phase, Turn, Verb},
     },
     rocketmq::{acl::Acl, online::PERMISSION},
-    rollout::{Act, Facts, Record, Seat, Stop, Turns, asks, resumed, step},
+    rollout::{Act, Facts, Record, Seat, Stop, Turns, asks, holds, resumed, step},
     vocabulary::{BrokerName, Cause, Fact, HostName, InstanceName, Role, Timestamp},
 };
 use std::{
@@ -42,6 +42,7 @@ use tokio::{
 };
 use tracing::{info, warn};
 
+const RECORD: &str = "rollout.json";
 /// The pause between two steps.
 const PAUSE: Duration = Duration::from_secs(1);
 /// The pause between two checks whether a slave's agent waits for a master of this host.
@@ -85,6 +86,11 @@ pub struct Goal {
     pub placement: String,
 }
 
+/// Returns what the turn on disk asks for, for a command beside the agent.
+pub fn recorded_holds(state_dir: &Path, order: &[Seat]) -> Holds {
+    holds(read(&state_dir.join(RECORD)).as_ref(), order)
+}
+
 /// Starts the task and resumes a roll-out that an earlier agent left unfinished.
 pub fn spawn(
     state_dir: PathBuf,
@@ -94,14 +100,16 @@ pub fn spawn(
     reports: Option<Arc<RemoteReports>>,
     changed: probe::Changed,
 ) -> watch::Receiver<Turns> {
-    let path = state_dir.join("rollout.json");
+    let path = state_dir.join(RECORD);
     let record = read(&path).and_then(resumed);
     let turns = record.iter().map(|it| {
         info!(instance = %it.instance, "{}: goes on: it {}", it.instance, it.phase);
         (it.instance.clone(), Turn { verb: it.verb, phase: it.phase, since: it.since, waits: None })
     });
     // The first report must show the turn already, so that no other host moves.
-    let (turns, seen) = watch::channel(Turns { turns: turns.collect(), ..Turns::default() });
+    let holds = holds(record.as_ref(), &goals.borrow().order);
+    let inherited = record.as_ref().filter(|it| it.role == Role::Master && !it.is_noted).map(|it| it.instance.clone());
+    let (turns, seen) = watch::channel(Turns { turns: turns.collect(), holds, inherited, ..Turns::default() });
     let asking = |agents: &Vec<_>| Peers::new(goals.borrow().host.clone(), agents.clone()).trusted(reports.clone());
     let (peers, slaves) = (asking(&goals.borrow().agents), asking(&goals.borrow().borrowers));
     // Accept only answers made after this agent announced its turn.
@@ -162,7 +170,7 @@ impl Task {
                 }
                 continue;
             }
-            self.publish(BTreeMap::new());
+            self.publish(&goal, BTreeMap::new());
             // Both are cancel-safe.
             tokio::select! {
                 changed = report.changed() => if changed.is_err() { return },
@@ -226,16 +234,9 @@ impl Task {
             |name: &InstanceName| own.instances.iter().any(|it| it.instance == *name && it.role == Role::Master);
         self.orders.1.stepped(self.record.as_ref(), outcome.record.as_ref(), outcome.wished.as_ref(), leads);
         self.record = outcome.record;
-        self.publish(outcome.turns);
-        if let Some(record) = &self.record {
-            let value = match outcome.act {
-                Act::Nothing => return,
-                Act::HandOver => return self.hand_over(goal, record, own).await,
-                Act::Take => "4",
-                Act::Give => &record.permission,
-            };
-            self.permit(record, value).await;
-            self.changed.notify_one();
+        self.publish(goal, outcome.turns);
+        if let (Some(record), Act::HandOver) = (&self.record, outcome.act) {
+            self.hand_over(goal, record, own).await;
         }
     }
 
@@ -254,18 +255,22 @@ impl Task {
         hosts
     }
 
-    fn publish(&self, turns: BTreeMap<InstanceName, Turn>) {
-        let mut next = Turns { turns, ..Turns::default() };
+    fn publish(&self, goal: &Goal, turns: BTreeMap<InstanceName, Turn>) {
+        let mut next = Turns { turns, holds: holds(self.record.as_ref(), &goal.order), ..Turns::default() };
         if let Some(record) = self.record.as_ref().filter(|it| it.phase == Phase::Stopping) {
             let stop = Stop { pid: Some(record.pid), stays: record.verb == Verb::Stop };
             next.stop.insert(record.instance.clone(), stop);
         }
         self.orders.1.add_to(&mut next);
+        let fences_differ = self.turns.borrow().holds != next.holds;
         self.turns.send_if_modified(|turns| {
             let differs = *turns != next;
             *turns = next;
             differs
         });
+        if fences_differ {
+            self.changed.notify_one();
+        }
     }
 
     /// Keeps the record of an unfinished turn on disk, so that a new agent can resume it.
@@ -279,7 +284,7 @@ impl Task {
             Some(text) if before.as_ref() != Some(&text) => files::write_file(&self.path, &text, 0o600, None),
             None if before.is_some() => {
                 if let Err(error) = fs::remove_file(&self.path) {
-                    // An agent that finds the old record checks the permission and finishes.
+                    // An agent that finds the old record finishes that turn.
                     warn!("cannot remove {}: {error}", self.path.display());
                 }
                 Ok(())

@@ -40,20 +40,26 @@ pub fn says_so(config: &BTreeMap<String, String>) -> bool {
     config.get(KEY.name()).is_some_and(|value| value == FENCED)
 }
 
+/// Returns whether a broker that starts from this broker.conf has no write permission.
+pub fn is_read_only(config: &BTreeMap<String, String>) -> bool {
+    config.get(PERMISSION).is_some_and(|value| value == "4")
+}
+
 /// Returns the path of a broker's broker.conf.
 pub fn conf(instance: &Instance) -> PathBuf {
     instance.launch.directory.join("conf/broker.conf")
 }
 
 /// Returns what the host should have, with sends held back in the files of these brokers. Their fingerprints stay the
-/// same.
+/// same, and so does a value that the cluster file sets.
 pub fn fenced<'d>(desired: &'d Desired, brokers: &BTreeSet<InstanceName>) -> Cow<'d, Desired> {
-    with_line(Cow::Borrowed(desired), brokers, KEY.name(), FENCED)
+    let is_free = |name: &&InstanceName| {
+        desired.instance(name).and_then(|it| it.broker.as_ref()).is_some_and(|it| !it.config.contains_key(KEY.name()))
+    };
+    with_line(Cow::Borrowed(desired), &brokers.iter().filter(is_free).cloned().collect(), KEY.name(), FENCED)
 }
 
-/// Returns the same for brokers that start without write permission. A master that comes back gets sends seconds before
-/// its slave is connected again, and each of these sends outlasts its client's timeout. The roll-out restores the
-/// permission.
+/// Returns the same for brokers that start without write permission.
 pub fn read_only<'d>(desired: Cow<'d, Desired>, brokers: &BTreeSet<InstanceName>) -> Cow<'d, Desired> {
     with_line(desired, brokers, PERMISSION, "4")
 }

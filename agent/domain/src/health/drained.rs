@@ -36,9 +36,7 @@ pub fn judge(
     }
 }
 
-/// Reports the drain itself instead of its effects.
 fn tell(drained: &Drained, until: Option<&String>, report: &mut InstanceReport) {
-    report.reasons.retain(|cause| !READ_ONLY.is(cause));
     let why = Some(&drained.why as &dyn Display).filter(|_| !drained.why.is_empty());
     report.reasons.push(DRAINED.with_known(&[("why", why), ("until", until.map(|until| until as _))]));
     if report.state == State::Ready {
@@ -48,24 +46,13 @@ fn tell(drained: &Drained, until: Option<&String>, report: &mut InstanceReport) 
 
 /// Reports that the group of an instance is being removed. The instance stays ready: everything on it can be read.
 fn leaves(report: &mut InstanceReport) {
-    report.reasons.retain(|cause| !READ_ONLY.is(cause));
     report.warnings.push(GROUP_LEAVES.with(&[("group", &report.instance)]));
-    if report.state == State::NotReady && report.reasons.is_empty() {
-        report.state = State::Ready;
-    }
 }
 
-/// Reports that a master is fenced because it is new.
-pub fn is_new(instance: &Instance, report: &mut InstanceReport) {
-    let groups: Vec<&str> = instance.broker.iter().flat_map(|it| &it.topics_from).map(|it| it.as_str()).collect();
-    for cause in report.reasons.iter_mut().filter(|cause| READ_ONLY.is(cause)) {
-        *cause = NEW_MASTER.with(&[("groups", &groups.join(", "))]);
-    }
-}
-
-/// Returns whether the agent's own fence is the only thing that keeps an instance from serving.
+/// Returns whether only a drain, missing topics or a person's word keep an instance from serving.
 pub fn could_serve(report: &InstanceReport) -> bool {
-    report.answers && report.reasons.iter().all(|cause| DRAINED.is(cause) || NEW_MASTER.is(cause))
+    report.answers
+        && report.reasons.iter().all(|cause| DRAINED.is(cause) || NEW_MASTER.is(cause) || READ_ONLY.is(cause))
 }
 
 /// Returns an instance of a drained host that could not serve yet; `None` if the drain may end.

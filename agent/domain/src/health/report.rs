@@ -1,7 +1,7 @@
 //! What an agent publishes: one report a host, made by its loop and served unchanged. These types are the JSON of
 //! `/v1/host` and `/v1/cluster`; their field names are a public contract.
 
-use super::{finding, in_sync::Lag, turn::Turn};
+use super::{fence::Fences, finding, in_sync::Lag, turn::Turn};
 use crate::{
     desired::Instance,
     language::Text,
@@ -97,6 +97,9 @@ pub struct InstanceReport {
     /// For a master that may acknowledge sends without its slave: whether it does so now.
     #[serde(default)]
     pub sync_lowered: Option<bool>,
+    /// Why the agent keeps sends from a master. An older agent names none.
+    #[serde(default)]
+    pub fences: Fences,
     /// It runs with an older configuration than the rendered one.
     pub restart_pending: bool,
     /// The progress of its restart or stop.
@@ -141,6 +144,7 @@ impl InstanceReport {
             in_sync_at: None,
             timeline: None,
             sync_lowered: None,
+            fences: Fences::new(),
             restart_pending: false,
             rollout: None,
             failures: 0,

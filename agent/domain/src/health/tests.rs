@@ -14,6 +14,7 @@ use std::{collections::BTreeMap, time::Duration};
 mod addresses;
 mod drains;
 mod durability;
+mod fences;
 mod replication;
 
 const FILE: &str = r#"

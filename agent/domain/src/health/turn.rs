@@ -69,6 +69,15 @@ impl fmt::Display for Phase {
     }
 }
 
+/// How long a turn needs its master to take no sends.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum Hold {
+    /// For the whole phase.
+    Throughout,
+    /// Until the new process could acknowledge. Before that, each send would outlast its client's timeout.
+    UntilAble,
+}
+
 /// The restart or stop of one instance, as its report shows it.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Turn {

@@ -95,7 +95,7 @@ fn takes_messages(report: &HostReport, instance: &InstanceReport, answers: Serve
     let has = |id: &str| instance.reasons.iter().any(|cause| cause.id == id);
     let said = |id: &str| instance.reasons.iter().chain(&instance.warnings).any(|cause| cause.id == id);
     let by_controllers = report.mode.has_controllers();
-    let refuses = REFUSES.into_iter().any(has) || (by_controllers && has(TOO_FEW));
+    let refuses = !instance.fences.is_empty() || REFUSES.into_iter().any(has) || (by_controllers && has(TOO_FEW));
     match (instance.role, answers) {
         (Role::Master, Serves::Yes) if refuses => Some(Serves::No),
         (Role::Master, answers) => Some(answers),

@@ -1,4 +1,4 @@
-//! Drains a master or hands its group over before it stops, and restores its write permission.
+//! Drains a master or hands its group over before it stops, and waits until its fence has ended.
 
 use super::{
     finding,
@@ -8,7 +8,9 @@ use super::{
 use crate::{
     health::{
         self,
+        fence::Fence,
         in_sync::Lag,
+        permission,
         report::InstanceReport,
         turn::{Phase, Verb},
     },
@@ -33,13 +35,13 @@ const LONGEST_HANDOVER: Duration = Duration::from_secs(180);
 /// The figure for all messages that a broker has stored today.
 pub const PUTS: &str = "rocketmq_brokeruntime_msg_put_total_today_now";
 
-/// Takes the write permission from a master, and waits until clients no longer send to it.
+/// Waits until a master has lost its write permission, and until clients no longer send to it.
 pub(super) fn drain(mut record: Record, seen: &InstanceReport, facts: &Facts<'_>) -> Next {
     match &facts.permission {
-        Fact::Known(has) if has == "4" => {}
+        Fact::Known(has) if !permission::writes(has) => {}
         Fact::Known(_) => {
             record.since = facts.now;
-            return (Some(record), Act::Take, Some(finding::DRAINING_BEGINS.with(&[])));
+            return (Some(record), Act::Nothing, Some(finding::DRAINING_BEGINS.with(&[])));
         }
         Fact::Unknown(why) => {
             return (Some(record), Act::Nothing, Some(health::finding::CONFIG_UNKNOWN.with(&[("why", why)])));
@@ -106,17 +108,11 @@ pub(super) fn hand_over(mut record: Record, seen: &InstanceReport, obstacle: Opt
     }
 }
 
-/// Restores the permission that the file sets, which ends the turn.
-pub(super) fn restore(record: Record, facts: &Facts<'_>) -> Next {
-    if record.role != Role::Master {
+/// Ends the turn when its fence has ended. A master that has other fences stays without its permission.
+pub(super) fn restore(record: Record, seen: &InstanceReport) -> Next {
+    if !seen.fences.contains(&Fence::Restart) {
         return (None, Act::Nothing, None);
     }
-    match &facts.permission {
-        Fact::Known(has) if *has == record.permission => (None, Act::Nothing, None),
-        Fact::Known(has) => {
-            let waits = finding::PERMISSION.with(&[("key", &PERMISSION), ("has", has)]);
-            (Some(record), Act::Give, Some(waits))
-        }
-        Fact::Unknown(why) => (Some(record), Act::Nothing, Some(health::finding::CONFIG_UNKNOWN.with(&[("why", why)]))),
-    }
+    let waits = finding::PERMISSION.with(&[("key", &PERMISSION), ("has", &permission::READ_ONLY)]);
+    (Some(record), Act::Nothing, Some(waits))
 }

@@ -30,9 +30,13 @@ const PATIENCE: Duration = Duration::from_secs(30);
 /// Returns whether a slave's turn starts with a drain of its master: sends wait for the slave, and another group can
 /// take them.
 pub(super) fn is_wanted(facts: &Facts<'_>) -> bool {
-    let mut groups = facts.order.iter().filter(|seat| seat.role.is_broker()).map(|seat| &seat.instance);
+    facts.sync && has_several_groups(facts.order)
+}
+
+pub(super) fn has_several_groups(order: &[Seat]) -> bool {
+    let mut groups = order.iter().filter(|seat| seat.role.is_broker()).map(|seat| &seat.instance);
     let first = groups.next();
-    facts.sync && groups.any(|group| Some(group) != first)
+    groups.any(|group| Some(group) != first)
 }
 
 /// Returns the hosts whose slaves may need a master on `host` to drain.

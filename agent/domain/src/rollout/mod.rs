@@ -21,12 +21,12 @@ pub use step::{resumed, step};
 use crate::{
     desired::Desired,
     health::{
-        finding::{ADDRESS_LOST, CONFIG_DIFFERS, NAMESRV_NOT_TOLD, READ_ONLY},
+        finding::{ADDRESS_LOST, CONFIG_DIFFERS, NAMESRV_NOT_TOLD},
         report::{InstanceReport, State},
-        turn::{Phase, Turn, Verb},
+        turn::{Hold, Phase, Turn, Verb},
     },
     rocketmq::online::PERMISSION,
-    vocabulary::{Cause, InstanceName, Role},
+    vocabulary::{InstanceName, Role},
 };
 use std::{
     collections::{BTreeMap, BTreeSet},
@@ -54,45 +54,48 @@ pub struct Stop {
 pub struct Turns {
     /// The progress of each instance that restarts or has to.
     pub turns: BTreeMap<InstanceName, Turn>,
+    /// Masters that must take no sends for their turn. The roll-out itself sets no permission.
+    pub holds: BTreeMap<InstanceName, Hold>,
+    /// A master whose permission an earlier agent may have taken for its turn, without a note.
+    pub inherited: Option<InstanceName>,
     pub stop: BTreeMap<InstanceName, Stop>,
     /// Instances that may start again at once, although an operator stopped them or they failed too often.
     pub start: BTreeSet<InstanceName>,
 }
 
-/// Removes reasons that the roll-out itself causes. A master without write permission differs from its file on purpose.
-/// A reason that only the pending restart can cure must not block that restart.
+/// Removes reasons that only the pending restart can cure, because they must not block that restart.
 pub fn forgive(report: &mut InstanceReport) {
-    let in_flight = report.rollout.as_ref().is_some_and(|turn| turn.phase.is_in_flight());
-    if in_flight {
-        let took = |it: &Cause| it.values.get("key").is_some_and(|key| key.as_str() == PERMISSION);
-        report.reasons.retain(|it| !(READ_ONLY.is(it) || CONFIG_DIFFERS.is(it) && took(it)));
-    }
-    if report.restart_pending {
-        // The pending restart already explains the other values.
-        let reasons = std::mem::take(&mut report.reasons).into_iter().filter(|it| !CONFIG_DIFFERS.is(it));
-        // A master that nobody finds is not ready, and therefore goes first.
-        let is_found_by_its_master = report.role == Role::Slave;
-        let (waiting, reasons): (Vec<_>, _) =
-            reasons.partition(|it| NAMESRV_NOT_TOLD.is(it) || is_found_by_its_master && ADDRESS_LOST.is(it));
-        report.reasons = reasons;
-        report.warnings.extend(waiting);
-    }
-    if !in_flight && !report.restart_pending {
+    if !report.restart_pending {
         return;
     }
+    // The pending restart already explains the other values.
+    let reasons = std::mem::take(&mut report.reasons).into_iter().filter(|it| !CONFIG_DIFFERS.is(it));
+    // A master that nobody finds is not ready, and therefore goes first.
+    let is_found_by_its_master = report.role == Role::Slave;
+    let (waiting, reasons): (Vec<_>, _) =
+        reasons.partition(|it| NAMESRV_NOT_TOLD.is(it) || is_found_by_its_master && ADDRESS_LOST.is(it));
+    report.reasons = reasons;
+    report.warnings.extend(waiting);
     if report.reasons.is_empty() && report.state == State::NotReady {
         report.state = State::Ready;
     }
 }
 
-/// Returns the masters that must start without write permission. They stop in their turn, and get the permission back
-/// at its end.
-pub fn fenced(turns: &Turns) -> BTreeSet<InstanceName> {
-    let fences = |turn: &Turn| {
-        matches!(turn.verb, Verb::Renew | Verb::Restart)
-            && matches!(turn.phase, Phase::Draining | Phase::Stopping | Phase::Starting)
+/// Returns the master that must take no sends for the turn in progress, if there is one.
+pub fn holds(record: Option<&Record>, order: &[Seat]) -> BTreeMap<InstanceName, Hold> {
+    let hold = |record: &Record| {
+        let is_elected = order.iter().any(|seat| seat.instance == record.instance && seat.role == Role::Member);
+        match record.phase {
+            Phase::Draining | Phase::Drained => Some(Hold::Throughout),
+            // Without another group it was not drained.
+            Phase::HandingOver => lend::has_several_groups(order).then_some(Hold::Throughout),
+            Phase::Stopping if !is_elected => Some(Hold::Throughout),
+            Phase::Starting if !is_elected => Some(Hold::UntilAble),
+            _ => None,
+        }
     };
-    turns.turns.iter().filter(|(_, turn)| fences(turn)).map(|(name, _)| name.clone()).collect()
+    let master = record.filter(|record| record.role == Role::Master);
+    master.and_then(|record| Some((record.instance.clone(), hold(record)?))).into_iter().collect()
 }
 
 /// Returns for each instance of a host the address for commands, and the brokerPermission in its file.

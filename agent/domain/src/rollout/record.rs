@@ -21,8 +21,11 @@ pub struct Record {
     pub role: Role,
     /// The address for questions and commands.
     pub address: SocketAddr,
-    /// The brokerPermission in its file.
+    /// The brokerPermission in its file. An earlier agent that resumes the turn restores it.
     pub permission: String,
+    /// The turn's fence has the same note as every other. Earlier agents kept none.
+    #[serde(default)]
+    pub is_noted: bool,
     /// The process to replace.
     pub pid: u32,
     pub phase: Phase,
@@ -47,10 +50,6 @@ impl Record {
 pub enum Act {
     /// Nothing. In [`Phase::Stopping`], the recorded process must stop.
     Nothing,
-    /// Take the write permission from the master.
-    Take,
-    /// Restore the permission that its file sets.
-    Give,
     /// Have another member of its group elected.
     HandOver,
 }

@@ -80,13 +80,25 @@ fn announce(seat: &Seat, verb: Verb, facts: &Facts<'_>) -> Option<Record> {
     let pid = seen.pid?;
     let (instance, role) = (seat.instance.clone(), if seat.role == Role::Member { seen.role } else { seat.role });
     let (phase, since) = (Phase::Announced, facts.now);
-    Some(Record { instance, verb, role, address, permission, pid, phase, since, puts: None, asked: None })
+    Some(Record {
+        instance,
+        verb,
+        role,
+        address,
+        permission,
+        is_noted: true,
+        pid,
+        phase,
+        since,
+        puts: None,
+        asked: None,
+    })
 }
 
 fn go_on(record: Record, facts: &Facts<'_>) -> Next {
     let Some(seen) = instance(facts, &record.instance) else {
-        // The instance left the cluster file but still runs, so it must get its write permission back.
-        return restore(record, facts);
+        // The instance left the cluster file, so the agent leaves it as it is.
+        return (None, Act::Nothing, None);
     };
     if record.verb == Verb::Lend && record.phase != Phase::Restoring {
         return lend::go_on(record, seen, facts);
@@ -160,14 +172,12 @@ fn go_on(record: Record, facts: &Facts<'_>) -> Next {
         }
         Phase::Stopping => (Some(record), Act::Nothing, None),
         Phase::Starting if is_same_process => (Some(record.to(Phase::Restoring, facts.now)), Act::Nothing, None),
-        Phase::Starting if seen.is_ready() => restore(record, facts),
+        Phase::Starting if seen.is_ready() => restore(record, seen),
         Phase::Starting => {
             let waits = finding::NOT_READY_AGAIN.telling(seen.reasons.first(), &[("state", Some(&seen.state))]);
             (Some(record), Act::Nothing, Some(waits))
         }
-        // An instance that does not run will start with the permission in its file.
-        Phase::Restoring if seen.pid.is_none() => (Some(record), Act::Nothing, None),
-        Phase::Restoring => restore(record, facts),
+        Phase::Restoring => restore(record, seen),
     }
 }
 

@@ -5,7 +5,7 @@ use crate::{
     host::clock,
     rocketmq::{
         backlog,
-        remoting::{Broker, Controller, OnlineConfig, OnlineKey, Replica},
+        remoting::{Broker, Controller, Replica},
     },
 };
 use rocketmq_agent_domain::{
@@ -25,9 +25,10 @@ impl Task {
         backlog::of(&broker).await.is_ok_and(|found| !found.is_empty())
     }
 
-    /// Reads the brokerPermission that the recorded master runs with.
+    /// Reads the brokerPermission of a master that is being drained.
     pub(super) async fn permission(&self) -> Fact<String> {
-        let Some(record) = self.record.as_ref().filter(|it| it.role == Role::Master && it.phase.is_in_flight()) else {
+        let Some(record) = self.record.as_ref().filter(|it| it.role == Role::Master && it.phase == Phase::Draining)
+        else {
             return Fact::Unknown(text!("it was not asked", "还没有问它"));
         };
         let broker = Broker::new(&self.client, record.address.to_string(), TIMEOUT);
@@ -73,20 +74,5 @@ impl Task {
             return Ok(next);
         }
         anyhow::bail!(text!("no controller leads", "没有 controller 是 leader"))
-    }
-
-    pub(super) async fn permit(&self, record: &Record, value: &str) {
-        let broker = Broker::new(&self.client, record.address.to_string(), TIMEOUT);
-        let mut change = OnlineConfig::default();
-        let name = &record.instance;
-        let done = match change.set(OnlineKey::BrokerPermission, value) {
-            Ok(()) => broker.update_config(&change).await.map_err(anyhow::Error::from),
-            Err(error) => Err(error.into()),
-        };
-        match done {
-            Ok(()) => info!(instance = %name, "{name}: {PERMISSION} = {value}"),
-            // The next step reads the permission and tries again.
-            Err(error) => warn!(instance = %name, "{name}: {PERMISSION} = {value} is not set: {error:#}"),
-        }
     }
 }

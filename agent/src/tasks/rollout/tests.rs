@@ -6,7 +6,19 @@ fn record(phase: Phase) -> Record {
     let address = "10.0.0.1:10911".parse().unwrap();
     let (instance, permission) = ("broker-a".parse().unwrap(), "6".to_owned());
     let (verb, role) = (Verb::Renew, Role::Master);
-    Record { instance, verb, role, address, permission, pid: 7, phase, since: Timestamp(1), puts: None, asked: None }
+    Record {
+        instance,
+        verb,
+        role,
+        address,
+        permission,
+        is_noted: true,
+        pid: 7,
+        phase,
+        since: Timestamp(1),
+        puts: None,
+        asked: None,
+    }
 }
 
 fn task(dir: &Path) -> Task {
@@ -49,4 +61,14 @@ async fn a_record_that_cannot_be_kept_stops_the_roll_out_and_a_damaged_one_is_no
     let task = task(dir.path());
     fs::write(&task.path, "{").unwrap();
     assert_eq!(read(&task.path), None);
+}
+
+#[test]
+fn the_record_of_an_earlier_agent_is_read_as_one_without_a_note() {
+    let dir = tempfile::tempdir().unwrap();
+    let earlier = r#"{"instance": "broker-a", "verb": "renew", "role": "master", "address": "10.0.0.1:10911",
+        "permission": "6", "pid": 7, "phase": "draining", "since": 1}"#;
+    fs::write(dir.path().join(RECORD), earlier).unwrap();
+    assert_eq!(read(&dir.path().join(RECORD)), Some(Record { is_noted: false, ..record(Phase::Draining) }));
+    assert_eq!(recorded_holds(dir.path(), &[]).len(), 1);
 }

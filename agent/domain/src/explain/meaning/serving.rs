@@ -32,6 +32,10 @@ meanings! {
         "Another controller does not answer." => "另一个 controller 没有回答。",
         "Elections need a majority of the controllers. If one more fails, there may be none." => "多数 controller 在运行时才能选举；再少一个也许就不能了。",
         "Check that host: `rocketmq-agent status`, then `rocketmq-agent doctor reach`." => "查看那台主机：先 `rocketmq-agent status`，再 `rocketmq-agent doctor reach`。";
+    "cut-off":
+        "The master's host hears no majority of the config hosts while the master does without a slave, or an elected master reaches nobody." => "主节点不等从节点就确认发送，而它的主机联系不到多数配置主机；或者选举出的主节点联系不到任何成员。",
+        "The other side may give the group another master, so this one refuses sends. Its messages can be read." => "另一侧可能为这个组换一个主节点，所以它拒绝发送。它的消息仍可读取。",
+        "Restore the network, start the other agents, or bring the slave back. The fence then ends by itself." => "恢复网络、启动其他 agent，或让从节点回来。之后它会自动恢复接收。";
     "disk-fills":
         "At its present growth, the disk of the store will soon be 90 % full." => "按最近的速度，存储所在的磁盘很快会用到 90%。",
         "From 85 % on RocketMQ deletes messages before they expire. At 90 % it accepts no more." => "超过 85% 时 RocketMQ 会提前删除未过期的消息，到 90% 就不再接收。",
@@ -192,6 +196,10 @@ meanings! {
         "The state of the replication could not be read." => "无法知道它是否在复制。",
         "The agents do not restart the other member meanwhile." => "其间不重启它的伙伴。",
         "Find the error in the agent's log: `journalctl -u rocketmq-agent`." => "查看 agent 的日志：`journalctl -u rocketmq-agent`。";
+    "restart-fence":
+        "The master has no write permission while it or its slave restarts, or while it hands its group over." => "主节点或它的从节点重启期间，或它交接自己的组期间，它没有写权限。",
+        "Clients send to the other masters. Its messages can be read." => "客户端向其他主节点发送。它的消息仍可读取。",
+        "Wait. A restarted master gets sends as soon as it can acknowledge them, also without its slave." => "等待。重启后的主节点一旦能够确认发送就会接收，从节点不在也一样。";
     "routes-incomplete":
         "A NameServer has just started, or hung, and running brokers have not registered with it since." => "NameServer 刚启动，或者挂起过，在运行的 broker 还没有再向它注册。",
         "Clients that ask it get `No route info of this topic`. A load balancer sends them to another one." => "问它的客户端会得到 `No route info of this topic`；负载均衡会把它们送到别的 NameServer。",
@@ -264,6 +272,10 @@ meanings! {
         "A broker or proxy runs but rejects the credential of this host's agent." => "broker 或 proxy 在运行，但不接受这台主机的 agent 提问时用的凭据。",
         "Its health is unknown, and slaves with that credential get no topics and offsets from their master." => "无法知道它是否正常；用这个凭据的从节点也拿不到主节点的 topic 和消费位点。",
         "Compare [acl] and the key file of this host with those of the other hosts. docs/acl.md explains how to change a key." => "把 [acl] 和这台主机的密钥文件与其他主机的比较；怎样更换密钥见 docs/acl.md。";
+    "unverified":
+        "The master may have lost the end of its log, and consumers may hold offsets of lost messages." => "主节点可能丢了日志的末尾，而消费者可能持有已丢失消息的进度。",
+        "New messages would get those offsets and be skipped. The master refuses sends until the offsets are moved back." => "新消息会占用这些位置并被跳过。消费进度退回之前，主节点拒绝发送。",
+        "Wait a few seconds. If it stays, `journalctl -u rocketmq-agent` says why." => "等待几秒。如果一直如此，`journalctl -u rocketmq-agent` 会说明原因。";
     "wrong-id":
         "A NameServer lists this broker under another brokerId." => "某个 NameServer 上，这个 broker 登记为另一个 brokerId。",
         "A master under a slave's id receives no sends. A slave under id 0 displaces the master." => "以从节点 id 登记的主节点收不到发送；以 id 0 登记的从节点会把主节点挤掉。",

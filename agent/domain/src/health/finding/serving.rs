@@ -136,6 +136,25 @@ findings! {
         "restart it, or run `mqadmin updateBrokerConfig -k brokerPermission -v 6`: somebody removed its write permission online"
         => "它不接收消息：它运行所用的 brokerPermission = {permission}",
         "有人在线去掉了写权限；`mqadmin updateBrokerConfig -k brokerPermission -v 6` 或重启会恢复";
+    FENCE_LIFTING: "read-only",
+        "it accepts no messages yet: the agent is giving its write permission back", "wait: that takes seconds"
+        => "它还不接收消息：agent 正在恢复它的写权限", "请等待：只需几秒";
+    RESTART_FENCE: "restart-fence",
+        "clients send to other masters: the agent keeps it out of the route for a restart or handover in its group", ""
+        => "客户端向其他主节点发送：它的组正在重启或交接，agent 不让它出现在写路由中", "";
+    PROMOTED_ALONE: "promoted",
+        "it was promoted to master of its group, and accepts sends as soon as it can acknowledge them", ""
+        => "它成为了它的组的主节点，一旦能够确认发送就开始接收", "";
+    CUT_OFF: "cut-off",
+        "it accepts no messages: its host is cut off from the others, which may give its group another master",
+        "check the network between the hosts, and that their agents run"
+        => "它不接收消息：它的主机与其他主机失去联系，而它们可能为它的组换一个主节点",
+        "检查主机之间的网络，以及各主机的 agent 是否在运行";
+    UNVERIFIED: "unverified",
+        "it accepts no messages yet: its log may have lost its end, and consumers that read further move back first",
+        "wait: that takes seconds. If it stays, read `journalctl -u rocketmq-agent`"
+        => "它还不接收消息：它的日志可能丢了末尾，读得更远的消费者要先退回",
+        "请等待：只需几秒。如果一直如此，查看 `journalctl -u rocketmq-agent`";
     MASTER_UNREACHABLE: "master-unreachable",
         "its master‹ {master}› does not answer: {why}", "‹check host {host}›"
         => "它的主节点‹ {master} ›没有回答：{why}", "‹查看主机 {host}›";

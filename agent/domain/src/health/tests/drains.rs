@@ -12,6 +12,8 @@ fn master(permission: u64, now: u64) -> InstanceReport {
     let instance = instance("2m-2s-sync", "broker-a");
     let facts = ServiceFacts::Broker(Box::new(BrokerFacts { permission: Some(permission), ..healthy(&instance) }));
     let mut report = judge_instance(&instance, &running(), Some(&facts));
+    let shown = fence::Shown { fences: [fence::Fence::HostDrain].into(), ..fence::Shown::default() };
+    fence::tell(&instance, &shown, || unreachable!(), &mut report);
     let drain = Drained { until: Some(Timestamp(5)), ..Drained::default() };
     drained::judge(Some(&drain), &instance, Some(&facts), (Timestamp(now), |at| at.0.to_string()), &mut report);
     report

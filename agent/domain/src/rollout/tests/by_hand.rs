@@ -51,6 +51,24 @@ fn an_order_by_hand_goes_through_the_gate_and_a_stop_stays() {
 }
 
 #[test]
+fn a_master_that_restarts_while_its_slave_is_lost_gets_its_writers_back() {
+    let mut world = World::new(2);
+    world.nothing_is_due();
+    world.wish(0, 1, Verb::Restart);
+    while world.moved.is_empty() {
+        world.everybody_in_turn();
+    }
+    world.agents[1].alive = false;
+    world.start(0);
+    world.agents[0].truth.instances[1].state = State::NotReady;
+    (0..20).for_each(|_| world.everybody_in_turn());
+    assert_eq!(world.read_only(0).len(), 1, "its sends would wait for the slave");
+    world.agents[0].truth.instances[1].sync_lowered = Some(true);
+    world.everybody_in_turn();
+    assert!(world.read_only(0).is_empty());
+}
+
+#[test]
 fn a_master_that_keeps_storing_is_drained_for_long_unless_it_has_a_backlog() {
     let seconds = |has_backlog| {
         let mut world = World::new(2);

@@ -5,6 +5,7 @@ use crate::{
     cluster_file::choices::Restart,
     desired::{HostFacts, Java, desired},
     health::{
+        fence::Fence,
         in_sync::Lag,
         report::{HostReport, HostView, InstanceReport, State},
         turn::Phase,
@@ -144,14 +145,19 @@ impl World {
         }
     }
 
-    /// One pass of the agent's loop: publishes the recorded turn, and stops the process that it wants stopped.
+    /// One pass of the agent's loop: publishes the recorded turn, fences for it, and stops the process that it wants stopped.
     pub fn publish(&mut self, at: usize) {
         let agent = &mut self.agents[at];
         if !agent.alive {
             return;
         }
         let mut lost_master = None;
+        let holds = holds(agent.record.as_ref(), &self.order);
         for instance in &mut agent.truth.instances {
+            let is_able = instance.is_ready() || instance.sync_lowered == Some(true);
+            let is_fenced = holds.get(&instance.instance).is_some_and(|hold| *hold == Hold::Throughout || !is_able);
+            instance.fences = is_fenced.then_some(Fence::Restart).into_iter().collect();
+            agent.permission.insert(instance.instance.clone(), if is_fenced { "4" } else { "6" }.to_owned());
             instance.rollout = agent.turns.get(&instance.instance).cloned();
             if let Some(record) = &agent.record
                 && record.phase == Phase::Stopping
@@ -230,13 +236,6 @@ impl World {
             && agent.wish.as_ref().is_some_and(|wish| wish.instance == before.instance)
         {
             agent.wish = None;
-        }
-        if let Some(record) = outcome.record.as_ref().filter(|_| outcome.act != Act::HandOver) {
-            match outcome.act {
-                Act::Take => agent.permission.insert(record.instance.clone(), "4".to_owned()),
-                Act::Give => agent.permission.insert(record.instance.clone(), record.permission.clone()),
-                Act::HandOver | Act::Nothing => None,
-            };
         }
         let hands_over = outcome.record.as_ref().filter(|_| outcome.act == Act::HandOver);
         let group = hands_over.map(|record| record.instance.clone());

@@ -1,0 +1,44 @@
+//! The `brokerPermission` of a fenced master. The agent restores only a permission that it took itself.
+
+use serde::{Deserialize, Serialize};
+
+/// Read and write (`BrokerConfig.brokerPermission`, 4.7.0-5.5.0). A cluster file cannot set another value.
+const ALL: &str = "6";
+pub const READ_ONLY: &str = "4";
+
+/// The note that the agent fences a master. It is on disk before a process or a broker.conf has the fence.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Taken {
+    /// A process, and the permission that a person had given it before the fence.
+    by_hand: Option<(u32, String)>,
+}
+
+impl Taken {
+    /// Returns the note for fencing a process that runs with the permission `has`.
+    pub fn of(before: Option<&Self>, pid: u32, has: &str) -> Self {
+        match (before, has) {
+            (_, ALL) => Self::default(),
+            (Some(before), READ_ONLY) => before.clone(),
+            _ => Self { by_hand: Some((pid, has.to_owned())) },
+        }
+    }
+
+    /// Returns the permission that a process has without the fence.
+    fn unfenced(&self, pid: u32) -> &str {
+        self.by_hand.as_ref().filter(|(then, _)| *then == pid).map_or(ALL, |(_, had)| had)
+    }
+}
+
+/// Returns whether clients find a master with this permission writable (`PermName.PERM_WRITE`).
+pub fn writes(permission: &str) -> bool {
+    permission.parse::<u8>().is_ok_and(|bits| bits & 2 != 0)
+}
+
+/// Returns the permission that a process should have. Without a note the agent changes nothing.
+pub fn wanted<'p>(is_fenced: bool, note: Option<&'p Taken>, pid: u32, has: &'p str) -> &'p str {
+    match note {
+        Some(_) if is_fenced && writes(has) => READ_ONLY,
+        Some(note) if !is_fenced && has == READ_ONLY => note.unfenced(pid),
+        _ => has,
+    }
+}
