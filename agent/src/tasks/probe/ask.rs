@@ -42,7 +42,15 @@ use std::{
 const CONFIG_EVERY: Duration = Duration::from_secs(30);
 
 /// Keys that the agent reads although the cluster file need not set them.
-const WATCHED: [&str; 6] = [PERMISSION, HA_HEARTBEAT, send_fence::KEY.name(), flush::KEY, flush::MARKER, flush::POOL];
+const WATCHED: [&str; 7] = [
+    PERMISSION,
+    HA_HEARTBEAT,
+    send_fence::KEY.name(),
+    flush::KEY,
+    flush::MARKER,
+    flush::POOL,
+    "useServerSideResetOffset",
+];
 
 /// The configuration that a process was last seen to run with.
 struct ReadBack {
