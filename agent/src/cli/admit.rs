@@ -2,13 +2,19 @@
 //! member's commit log with the other member's, and writes the permit. `await-permit` runs in the member's own unit and
 //! waits for the permit.
 
-use super::{exit_code, log};
-use crate::{admission::Admission, config::settings::Settings};
+use super::{exit_code, log, show_token};
+use crate::{
+    admission::Admission,
+    config::{
+        inventory::Inventory,
+        settings::{LastGood, Settings},
+    },
+};
 use rocketmq_agent_domain::{
     language::Text,
-    vocabulary::{InstanceName, LocalName, NameError},
+    vocabulary::{InstanceName, LocalName, NameError, chain},
 };
-use std::{process::ExitCode, str::FromStr, time::Duration};
+use std::{path::Path, process::ExitCode, str::FromStr, time::Duration};
 use tokio::time::sleep;
 
 /// The pause between two looks at a small file.
@@ -49,11 +55,31 @@ impl Admit {
         self.member.cluster.as_ref()
     }
 
-    pub(super) async fn run(self, settings: Settings) -> anyhow::Result<ExitCode> {
+    pub(super) async fn run(self, config: &Path, last_good: &LastGood) -> anyhow::Result<ExitCode> {
         log::init();
+        let settings = working_settings(config, last_good)?;
+        show_token(&settings);
         Admission::of_host(&settings).seek_permit(&self.member.instance).await;
         Ok(exit_code::code(exit_code::OK))
     }
+}
+
+/// Returns the settings of the file, or the last good ones if only these lead to this host's brokers.
+fn working_settings(config: &Path, last_good: &LastGood) -> anyhow::Result<Settings> {
+    let check = |settings: &Settings| -> anyhow::Result<()> {
+        anyhow::ensure!(Inventory::of_applied(settings)?.is_some(), "its state_dir has no applied cluster file");
+        Ok(())
+    };
+    let present = Settings::read(config);
+    let why = match present.as_ref().map(check) {
+        Ok(Ok(())) => return Ok(present?),
+        Ok(Err(error)) => format!("{error:#}"),
+        Err(error) => chain(error).to_string(),
+    };
+    let Some(earlier) = last_good.read().filter(|earlier| check(earlier).is_ok()) else { return Ok(present?) };
+    let (config, copy) = (config.display(), last_good.path.display());
+    tracing::warn!("{config} cannot be used, so the last settings that worked apply ({copy}). Correct the file: {why}");
+    Ok(earlier)
 }
 
 impl AwaitPermit {
@@ -79,6 +105,42 @@ impl AwaitPermit {
 #[allow(clippy::unwrap_used)]
 mod tests {
     use super::*;
+    use crate::config::cluster::{Applied, Cluster};
+    use rocketmq_agent_domain::{desired::unit::IF_INSTALLED, vocabulary::LocalNames};
+    use std::{fs, os::unix::fs::MetadataExt, process::Command};
+
+    #[test]
+    fn a_mistake_in_the_settings_gives_way_to_the_last_good_ones() {
+        let folder = tempfile::tempdir().unwrap();
+        let (config, state) = (folder.path().join("agent.toml"), folder.path().join("state"));
+        let cluster = "[cluster]\nmode = \"single\"\n[rocketmq]\nversion = \"5.5.0\"\n[[host]]\nname = \"vm1\"\naddress = \"127.0.0.1\"\n";
+        fs::create_dir(&state).unwrap();
+        Applied::write(&Cluster::from_text(&config, cluster.to_owned(), None).unwrap(), &state).unwrap();
+        let good = format!("host = \"vm1\"\nstate_dir = {state:?}\n");
+        let copy = LastGood { path: state.join("copy"), names: LocalNames::default() };
+        let used = |text: &str| {
+            fs::write(&config, text).unwrap();
+            working_settings(&config, &copy).map(|it| (it.host.unwrap().to_string(), it.state_dir, it.listen.is_some()))
+        };
+        assert!(used(&good.replace("host", "hots")).is_err(), "there is no copy yet");
+        copy.keep(&good).unwrap();
+        assert_eq!(fs::metadata(&copy.path).unwrap().mode() & 0o777, 0o600);
+        for (right, wrong) in [("host", "hots"), ("vm1", "vm9"), ("/state", "/stat")] {
+            assert_eq!(used(&good.replace(right, wrong)).unwrap(), ("vm1".to_owned(), state.clone(), false), "{wrong}");
+        }
+        assert!(used(&format!("{good}listen = \"127.0.0.1:1\"\n")).unwrap().2, "a good edit applies");
+    }
+
+    #[test]
+    fn a_unit_goes_on_without_the_program_but_not_after_it_was_killed() {
+        let goes_on =
+            |line: &[&str]| Command::new("/bin/sh").args(["-c", IF_INSTALLED]).args(line).status().unwrap().success();
+        assert!(goes_on(&["/nonexistent/rocketmq-agent", "await-permit"]));
+        assert!(goes_on(&["/bin/sh", "-c", "exit 0"]));
+        for end in ["kill -KILL $$", "kill -TERM $$", "exit 1"] {
+            assert!(!goes_on(&["/bin/sh", "-c", end]), "{end}");
+        }
+    }
 
     #[test]
     fn the_parameter_of_the_unit_names_the_cluster_and_the_instance() {

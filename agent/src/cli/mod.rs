@@ -54,14 +54,22 @@ mod support;
 mod unread;
 mod upgrade;
 
-use crate::{config::settings::Settings, daemon, host::web, rocketmq::acl};
+use crate::{
+    config::settings::{LastGood, Settings},
+    daemon,
+    host::{accounts, web},
+    rocketmq::acl,
+};
 use clap::{CommandFactory, FromArgMatches, Parser, Subcommand, error::ErrorKind, parser::ValueSource};
 use mistakes::Format;
 use rocketmq_agent_domain::{
     language::{Language, name_commands_with},
-    vocabulary::{LocalName, LocalNames},
+    vocabulary::{LocalName, LocalNames, chain},
 };
-use std::{path::PathBuf, process::ExitCode};
+use std::{
+    path::{Path, PathBuf},
+    process::ExitCode,
+};
 
 /// The command line.
 #[derive(Debug, Parser)]
@@ -225,6 +233,29 @@ impl Arguments {
     }
 }
 
+/// Makes requests to agents carry the token of these settings. An agent tells a command that cannot read it.
+fn show_token(settings: &Settings) {
+    if let Some(Ok(token)) = settings.details.token_file.as_deref().map(acl::read_key) {
+        web::show_token(&token);
+    }
+}
+
+/// Runs the agent. Once it has started, it keeps a copy of the settings that the units of this host read.
+async fn run_agent(config: &Path) -> anyhow::Result<ExitCode> {
+    log::init();
+    let (settings, text) = Settings::read_with_text(config)?;
+    let copy = (accounts::is_root() && config == settings.names.settings()).then(|| LastGood::of(&settings.names));
+    let started = || {
+        if let Some(Err(error)) = copy.map(|copy| copy.keep(&text)) {
+            tracing::warn!("a mistake in agent.toml would keep the brokers down at a boot: {}", chain(&error));
+        }
+    };
+    match daemon::run(settings, started).await? {
+        Some(leave) => Err(remove::instead_of_the_agent(config, &leave).into()),
+        None => Ok(exit_code::code(exit_code::OK)),
+    }
+}
+
 fn dispatch(arguments: Arguments) -> anyhow::Result<ExitCode> {
     let (config, names) = arguments.config()?;
     name_commands_with(names.option());
@@ -238,23 +269,14 @@ fn dispatch(arguments: Arguments) -> anyhow::Result<ExitCode> {
         | Command::AwaitPermit(_)
         | Command::Import(_)
         | Command::Schema => Settings::from(names),
+        // These read the file themselves.
+        Command::Run | Command::Admit(_) => Settings::from(names),
         Command::Messages(ref messages) if !messages.resend => Settings::from(names),
         _ => Settings::read(&config)?,
     };
-    // Who cannot read the token is told so by the agent.
-    if !matches!(arguments.command, Command::Run)
-        && let Some(Ok(token)) = settings.details.token_file.as_deref().map(acl::read_key)
-    {
-        web::show_token(&token);
-    }
+    show_token(&settings);
     match arguments.command {
-        Command::Run => {
-            log::init();
-            match runtime.block_on(daemon::run(settings))? {
-                Some(leave) => Err(remove::instead_of_the_agent(&config, &leave).into()),
-                None => Ok(exit_code::code(exit_code::OK)),
-            }
-        }
+        Command::Run => runtime.block_on(run_agent(&config)),
         Command::Init(init) => runtime.block_on(init.run(settings, &config)),
         Command::Join(join) => runtime.block_on(join.run(settings, &config)),
         Command::Invite(invite) => invite.run(settings),
@@ -297,7 +319,7 @@ fn dispatch(arguments: Arguments) -> anyhow::Result<ExitCode> {
         Command::Ready(ready) => runtime.block_on(ready.run()),
         Command::CarryOffsets(carry) => runtime.block_on(carry.run(settings)),
         Command::OwnsHomes => Ok(exit_code::code(exit_code::OK)),
-        Command::Admit(admit) => runtime.block_on(admit.run(settings)),
+        Command::Admit(admit) => runtime.block_on(admit.run(&config, &LastGood::of(&settings.names))),
         Command::AwaitPermit(wait) => runtime.block_on(wait.run(settings)),
         Command::Doctor(doctor) => runtime.block_on(doctor.run(settings)),
         Command::Remove(remove) => runtime.block_on(remove.run(settings)),

@@ -2,9 +2,11 @@
 //! key has a default, and the file may be missing. The code that reads the cluster file reads this one too, and reports
 //! all mistakes at once.
 
+mod last_good;
 mod read;
 mod source;
 
+pub use last_good::{LAST_GOOD, LastGood};
 pub use source::{DocumentSource, Login, Place, Remote, Repository, SshRepository};
 
 use crate::host::accounts::RunAs;
@@ -219,13 +221,19 @@ impl Settings {
 
     /// Reads the file. A missing file at the default path counts as empty.
     pub fn read(path: &Path) -> Result<Self, SettingsError> {
+        Self::read_with_text(path).map(|(settings, _)| settings)
+    }
+
+    /// Does the same, and also returns the text of the file.
+    pub fn read_with_text(path: &Path) -> Result<(Self, String), SettingsError> {
         let names = Self::names(path)?;
         let text = match fs::read_to_string(path) {
             Ok(text) => text,
             Err(error) if error.kind() == io::ErrorKind::NotFound && path == names.settings() => String::new(),
             Err(source) => return Err(SettingsError::Read { path: path.to_owned(), source }),
         };
-        Self::parse(names, &text).map_err(|problems| SettingsError::Invalid { path: path.to_owned(), problems })
+        let invalid = |problems| SettingsError::Invalid { path: path.to_owned(), problems };
+        Ok((Self::parse(names, &text).map_err(invalid)?, text))
     }
 
     fn parse(names: LocalNames, text: &str) -> Result<Self, Vec<Problem>> {

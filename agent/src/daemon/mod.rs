@@ -77,8 +77,9 @@ const FAREWELL: Duration = Duration::from_millis(500);
 
 /// Runs the agent until SIGTERM or SIGINT, or until its cluster is given up. Returns the request for that: the process
 /// should then become the command that removes the agent.
-pub async fn run(settings: Settings) -> anyhow::Result<Option<Leave>> {
+pub async fn run(settings: Settings, started: impl FnOnce()) -> anyhow::Result<Option<Leave>> {
     let mut daemon = Daemon::start(settings).await?;
+    started();
     let mut signals = (signal(SignalKind::terminate())?, signal(SignalKind::interrupt())?);
     loop {
         if !daemon.look().await? {

@@ -4,6 +4,7 @@
 use super::{Known, RemoveError, failed};
 use crate::host::files::Doing;
 use crate::{
+    config::settings::LAST_GOOD,
     host::untrusted::{self, Budget},
     rocketmq::distribution,
     store::state,
@@ -217,6 +218,7 @@ impl Remains {
                 | "events.log" | "events.log.1" | "trends.json" => {
                     self.files.push(state.join(entry));
                 }
+                LAST_GOOD => self.files.push(state.join(entry)),
                 joining if joining.starts_with("join-") => self.files.push(state.join(entry)),
                 half if half.starts_with(".rocketmq-agent-") => self.files.push(state.join(entry)),
                 _ => self.foreign.push(state.join(entry)),

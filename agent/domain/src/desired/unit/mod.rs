@@ -67,6 +67,10 @@ pub const FINGERPRINT: &str = "ROCKETMQ_AGENT_FINGERPRINT";
 /// after the name of its cluster and a ':' if the host has a name for that.
 const ADMISSION: &str = "rocketmq-admission";
 
+/// A script for `sh -c` that becomes the program in its arguments, or succeeds if that program is missing: nobody can
+/// write a permit then. systemd's prefix `-` would also ignore that the program was killed.
+pub const IF_INSTALLED: &str = r#"[ ! -x "$0" ] || exec "$0" "$@""#;
+
 /// The first line of every unit rendered here.
 pub const FIRST_LINE: &str = "# Made by rocketmq-agent; changes are overwritten. Own settings: systemctl edit UNIT.";
 
@@ -193,12 +197,11 @@ fn locked(options: &Options<'_>) -> Result<Vec<String>, UnitError> {
     Ok(words)
 }
 
-/// Returns the command that waits for the start permit. If the agent's program is missing, nobody can write a permit,
-/// and the start goes on without one (`-`).
+/// Returns the command that waits for the start permit. Only its success lets the start go on.
 fn admission(launch: &Launch, options: &Options<'_>) -> Result<Option<String>, UnitError> {
     let Some(agent) = options.agent.filter(|_| !launch.partners.is_empty()) else { return Ok(None) };
-    let agent = quoting::argument(&path_text(agent)?);
-    Ok(Some(format!("-{agent}{} await-permit {}", options.names.option(), launch.instance)))
+    let (script, agent) = (quoting::argument(IF_INSTALLED), quoting::argument(&path_text(agent)?));
+    Ok(Some(format!("/bin/sh -c {script} {agent}{} await-permit {}", options.names.option(), launch.instance)))
 }
 
 /// Returns the command that takes over newer consumer offsets while no process uses the store.
