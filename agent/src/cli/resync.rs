@@ -1,6 +1,12 @@
 //! `resync`: lets a slave of this host copy all messages from its master again.
 
-use super::{audited::Audited, exit_code, language::say, orders::Order, question::asked};
+use super::{
+    audited::Audited,
+    exit_code,
+    language::{complain, say},
+    orders::Order,
+    question::asked,
+};
 use crate::{admission::Admission, config::settings::Settings, tasks::rollout::ByHand};
 use rocketmq_agent_domain::vocabulary::InstanceName;
 use std::process::ExitCode;
@@ -13,6 +19,8 @@ pub(super) struct Resync {
     wait: bool,
     #[arg(long, help = help!("Skip the question", "不询问"))]
     yes: bool,
+    #[arg(long, requires = "yes", help = help!("With --yes: also if the slave has messages that its master lacks", "与 --yes 合用：即使从节点有主节点没有的消息，也继续"))]
+    accept_loss: bool,
     #[arg(short, long, default_value = "", help = help!("The reason, shown by `history --audit`", "原因，由 `history --audit` 显示"))]
     message: String,
 }
@@ -32,17 +40,43 @@ impl Resync {
             "它现在的内容保留在 {}",
             found.store.join("set-aside-*").display()
         ))?;
-        if !self.yes && !asked(text!("do it", "执行"))? {
+        let is_loss = found.surplus.size().0 > 0;
+        say(match is_loss {
+            true => text!(
+                "its master lacks {} of them. Consumers cannot read these after the resync",
+                "它的主节点缺少其中的 {}。重新复制之后，消费者读不到这些消息",
+                found.surplus.size()
+            ),
+            false => text!("its master has all of them", "它的主节点有其中的全部消息"),
+        })?;
+        if is_loss && self.yes && !self.accept_loss {
+            complain(text!(
+                "nothing was changed: {name} has messages that its master lacks. --yes --accept-loss sets them aside",
+                "没有做任何更改：{name} 有它的主节点没有的消息。--yes --accept-loss 会把它们放到一边"
+            ));
+            return Ok(exit_code::code(exit_code::USAGE));
+        }
+        let question = if is_loss {
+            text!("set these messages aside", "把这些消息放到一边")
+        } else {
+            text!("do it", "执行")
+        };
+        if !self.yes && !asked(question)? {
             return Ok(exit_code::code(exit_code::FAILED));
         }
         Audited::begins(&settings, "resync", name.to_string(), &self.message);
-        admission.resync(&name)?;
+        if let Some(file) = found.copy_tail().await? {
+            say(text!(
+                "`rocketmq-agent messages {0} --resend` sends the slave's newer messages to the master",
+                "`rocketmq-agent messages {0} --resend` 会把从节点较新的消息发送给主节点",
+                file.display()
+            ))?;
+        }
+        // The order ends with this command, so that a later start by somebody else surprises nobody.
+        let _order = admission.resync(&name)?;
         let verb = if found.runs { ByHand::Restart } else { ByHand::Start };
         let (instances, message) = (vec![name.clone().into()], self.message);
         let order = Order { instances, now: false, wait: self.wait, message, to: None };
-        let ended = order.run(verb, settings).await;
-        // If the slave was not restarted, cancel the resync: a later start by somebody else must not surprise anybody.
-        admission.keep_store(&name);
-        ended
+        order.run(verb, settings).await
     }
 }
