@@ -34,7 +34,7 @@ pub fn a_drill_after_which_messages_are_missing_counts_them_and_fails(lab: &mut 
     fs::remove_dir_all(&store).unwrap();
     agents.iter().for_each(|agent| signal(*agent, Signal::CONT));
     lab.until_reason("vm1", GROUP, "master-empty");
-    let (ok, said) = run(lab, "vm1", &["group", "promote", GROUP, "--yes", "--accept-loss", "-m", "its disk is lost"]);
+    let (ok, said) = run(lab, "vm1", &["group", "promote", GROUP, "--yes", "--accept-stale", "-m", "its disk is lost"]);
     assert!(ok, "{said}");
     let output = drill.join().unwrap();
     let said = String::from_utf8_lossy(&output.stdout);

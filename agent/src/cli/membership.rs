@@ -5,7 +5,9 @@ mod committed;
 mod drain;
 mod elected;
 mod growth;
+mod life_signs;
 mod switchover;
+mod takeover;
 mod whole;
 
 use super::{exit_code, language::complain, question::asked};
@@ -230,6 +232,10 @@ pub(super) struct How {
     planned: Planned,
     #[arg(long, requires = "yes", help = help!("With --yes: also where a host does not answer, and messages that only it has are given up", "与 --yes 合用：即使有主机没有回答、只有它才有的消息会被放弃，也继续"))]
     accept_loss: bool,
+    #[arg(long, help = help!("Also promote a slave that is not known to have been in sync; it may lack any number of messages", "也提升不确定是否同步过的从节点；它可能缺少任意多的消息"))]
+    accept_stale: bool,
+    #[arg(long, help = help!("Also promote a slave that lacks topics or consumer groups", "也提升缺少主题或消费组的从节点"))]
+    accept_lost_topics: bool,
     /// The master is drained first, so it must answer.
     #[arg(skip)]
     fences: bool,
@@ -255,9 +261,11 @@ impl Group {
     pub(super) async fn run(self, settings: Settings) -> anyhow::Result<ExitCode> {
         let Promote { group, to, how } = match self.command {
             GroupCommand::Promote(promote) => promote,
-            GroupCommand::Switchover(Switchover { group, to, how: planned }) => {
-                Promote { group, to, how: How { planned, accept_loss: false, fences: true } }
-            }
+            GroupCommand::Switchover(Switchover { group, to, how: planned }) => Promote {
+                group,
+                to,
+                how: How { planned, accept_loss: false, accept_stale: false, accept_lost_topics: false, fences: true },
+            },
             GroupCommand::Add(new) => return Committed::read(&settings).await?.add_group(new).await,
             GroupCommand::Remove(remove) => {
                 return Committed::read(&settings).await?.remove_group(settings, remove).await;

@@ -9,7 +9,7 @@ use super::{
 };
 use crate::{
     admission::Admission,
-    config::settings::Settings,
+    config::{inventory::Inventory, settings::Settings},
     control::{
         Applied, Client, Decide, Decision, Ordered, Progress, Wanted,
         audit::{Audit, Line, Who},
@@ -21,7 +21,8 @@ use rocketmq_agent_domain::{
     admission::seat::waits_for_place,
     health::report::in_words,
     language::Text,
-    vocabulary::{HostName, InstanceName},
+    operations::waiver::lost_by_start,
+    vocabulary::{Cause, HostName, InstanceName},
 };
 use std::process::ExitCode;
 
@@ -132,20 +133,13 @@ impl Start {
                 ));
             }
             let name = &place.instance;
-            let (verb, nothing, question) = match word {
-                Word::AcceptLoss => (
-                    "accept-loss",
-                    text!("{name} is not waiting for its slave", "{name} 没有在等它的从节点"),
-                    text!(
-                        "start {name} now, and lose the messages that only its slave has",
-                        "不取回就启动 {name}，并丢失只有它的从节点才有的内容"
-                    ),
-                ),
-                Word::Admit => (
-                    "admit",
-                    text!("{name} is not waiting for the config hosts", "{name} 没有在等 config hosts"),
-                    text!("are you sure that no other host runs {name}", "确定没有别的主机在运行 {name} 吗"),
-                ),
+            let (verb, nothing) = match word {
+                Word::AcceptLoss => {
+                    ("accept-loss", text!("{name} is not waiting for its slave", "{name} 没有在等它的从节点"))
+                }
+                Word::Admit => {
+                    ("admit", text!("{name} is not waiting for the config hosts", "{name} 没有在等 config hosts"))
+                }
             };
             let pending = admission.pending(name);
             let Some(pending) = pending.filter(|it| waits_for_place(&it.cause) == (word == Word::Admit)) else {
@@ -153,8 +147,22 @@ impl Start {
                 continue;
             };
             println!("{name}: {}", pending.cause.what);
+            let question = match word {
+                Word::AcceptLoss => {
+                    let lost = loss(settings, name, &pending.cause)?;
+                    say(text!("{name} loses {lost}", "{name} 会丢失{lost}"))?;
+                    text!("start {name} now", "现在启动 {name}")
+                }
+                Word::Admit => text!("are you sure that no other host runs {name}", "确定没有别的主机在运行 {name} 吗"),
+            };
             if !self.yes && !asked(&question)? {
                 return Ok(false);
+            }
+            if admission.pending(name).is_none_or(|now| now.cause.id != pending.cause.id) {
+                anyhow::bail!(text!(
+                    "nothing was changed: {name} no longer waits for that; `rocketmq-agent status` shows its state",
+                    "没有做任何更改：{name} 已经不再因此等待；`rocketmq-agent status` 显示它的状态"
+                ));
             }
             match word {
                 Word::AcceptLoss => admission.accept_loss(name)?,
@@ -167,6 +175,18 @@ impl Start {
         }
         Ok(true)
     }
+}
+
+/// Returns what a broker that waits for this cause loses if it starts now. Refuses a cause that is no loss.
+fn loss(settings: &Settings, name: &InstanceName, cause: &Cause) -> anyhow::Result<Text> {
+    let role = Inventory::applied(settings)?.and_then(|it| Some(it.desired.instance(name)?.launch.role));
+    role.and_then(|role| lost_by_start(role, cause)).with_context(|| {
+        text!(
+            "nothing was changed: --accept-loss only lets a master give up messages, and {name} waits for something else: {}",
+            "没有做任何更改：--accept-loss 只用于让主节点放弃消息，而 {name} 在等别的事情：{}",
+            in_words(cause)
+        )
+    })
 }
 
 impl Order {

@@ -5,3 +5,4 @@ pub mod import;
 pub mod membership;
 pub mod outline;
 pub mod removal;
+pub mod waiver;

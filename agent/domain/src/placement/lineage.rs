@@ -150,6 +150,19 @@ pub fn keeps_who_hands_over(
     Ok(())
 }
 
+/// Returns the groups whose promoted master may still need the member on `leaving`, each with that master's host. These
+/// are the groups for which [`keeps_who_hands_over`] holds that host back.
+pub fn hand_overs_from(
+    placement: &Placement,
+    leaving: &HostName,
+    serves: impl Fn(&BrokerName, &HostName) -> bool,
+) -> Vec<(BrokerName, HostName)> {
+    let planned = placement.timelines.iter().filter(|(_, it)| it.lost.is_none()).map(|(group, _)| group);
+    let with_member = planned.filter(|group| placement.members(group).any(|seat| seat.host == *leaving));
+    let masters = with_member.filter_map(|group| Some((group.clone(), placement.master(group)?.clone())));
+    masters.filter(|(group, master)| master != leaving && !serves(group, master)).collect()
+}
+
 /// Returns the host that serves a broker's group instead of `host`: the group has members, and none of them is on
 /// `host`. `None` if the broker still belongs on `host`. Also `None` if the whole group left the file, because then no
 /// other host serves it.
@@ -255,6 +268,13 @@ mod tests {
         let said = keeps_who_hands_over(&promoted, &next(&promoted), |_, _| false).unwrap_err().to_string();
         assert!(said.starts_with("vm2 leaves broker-b, and vm3 does not serve as its new master yet"), "{said}");
         assert_eq!(keeps_who_hands_over(&promoted, &next(&promoted), |_, _| true), Ok(()));
+        let HandsOver { host, master, .. } =
+            keeps_who_hands_over(&promoted, &next(&promoted), |_, _| false).unwrap_err();
+        assert_eq!(hand_overs_from(&promoted, &host, |_, _| false), [(group.clone(), master.clone())]);
+        assert_eq!(
+            [hand_overs_from(&promoted, &host, |_, _| true), hand_overs_from(&promoted, &master, |_, _| false)],
+            [[], []]
+        );
         let given_up = before.promote(&group, None, true).unwrap();
         assert_eq!(keeps_who_hands_over(&given_up, &next(&given_up), |_, _| false), Ok(()));
     }

@@ -14,23 +14,22 @@ use super::{
 use crate::{
     config::settings::Settings,
     control::{Apply, Client, ClusterConfig, Held},
-    host::clock,
     sync::{Voters, proposal},
 };
 use anyhow::{Context, bail};
 use rocketmq_agent_domain::{
     admission::finding::PROMOTED,
     cluster_file::choices::SyncPolicy,
-    health::{
-        finding::{TOPICS_LOST, TOPICS_NOT_COPIED},
-        report::InstanceReport,
-    },
+    health::report::InstanceReport,
     language::Text,
-    operations::membership::{Operation, promotions},
+    operations::{
+        membership::{Operation, promotions},
+        waiver::Waived,
+    },
     placement::timeline::Heirs,
     register::document::Document,
     topology::Mode,
-    vocabulary::{BrokerName, Cause, HostName, Role},
+    vocabulary::{BrokerName, HostName, Role},
 };
 use std::{
     collections::BTreeSet,
@@ -64,6 +63,31 @@ fn given_up(lost: &HostName, document: &Document) -> Text {
             "{lost} does not answer: what the slaves of its masters had not received is given up, and kept there if it comes back",
             "{lost} 没有回答：它的从节点没有收到的内容会被放弃；如果它回来，这些内容会保存在那里"
         ),
+    }
+}
+
+impl How {
+    /// Asks, unless the flags answer. Returns the exit status if the command ends here.
+    fn refusal(&self, lost: Option<&HostName>) -> anyhow::Result<Option<ExitCode>> {
+        let agrees = match lost {
+            Some(_) if self.planned.yes && !self.accept_loss => {
+                complain(text!(
+                    "a host does not answer: --accept-loss says that its messages may be given up",
+                    "有一台主机没有回答：--accept-loss 表示可以放弃它的消息"
+                ));
+                return Ok(Some(exit_code::code(exit_code::USAGE)));
+            }
+            _ if self.planned.yes => true,
+            Some(lost) => typed(
+                text!("type {lost} if that host is switched off", "如果那台主机已经关机，请输入 {lost}"),
+                lost.as_str(),
+            )?,
+            None => asked(text!("do it", "执行"))?,
+        };
+        if !agrees {
+            complain(text!("nothing was changed", "什么也没有改变"));
+        }
+        Ok((!agrees).then(|| exit_code::code(exit_code::FAILED)))
     }
 }
 
@@ -163,34 +187,26 @@ impl Committed {
                 "主节点先停止，新的主节点取回它缺少的内容：不会丢失消息"
             ))?,
         }
-        self.can_take_over(&promoted, how.accept_loss).await?;
+        if lost.is_some() {
+            self.are_lost(&promoted).await?;
+        }
+        self.can_take_over(&promoted, Waived { stale: how.accept_stale, lost_topics: how.accept_lost_topics }).await?;
         let shown = changes::between(before, &next)?;
         write!(io::stdout(), "{}", safe(&shown))?;
         if how.planned.dry_run {
             return Ok(exit_code::code(exit_code::CHANGES_PENDING));
         }
-        let agrees = match &lost {
-            Some(_) if how.planned.yes && !how.accept_loss => {
-                complain(text!(
-                    "a host does not answer: --accept-loss says that its messages may be given up",
-                    "有一台主机没有回答：--accept-loss 表示可以放弃它的消息"
-                ));
-                return Ok(exit_code::code(exit_code::USAGE));
-            }
-            _ if how.planned.yes => true,
-            Some(lost) => typed(
-                text!("type {lost} if that host is switched off", "如果那台主机已经关机，请输入 {lost}"),
-                lost.as_str(),
-            )?,
-            None => asked(text!("do it", "执行"))?,
-        };
-        if !agrees {
-            complain(text!("nothing was changed", "什么也没有改变"));
-            return Ok(exit_code::code(exit_code::FAILED));
+        if let Some(code) = how.refusal(lost.as_ref())? {
+            return Ok(code);
         }
-        if lost.is_none() && matches!(operation, Operation::Replace { .. }) {
+        if lost.is_some() && !how.planned.yes {
+            // The host may have come back while the question was open.
+            self.are_lost(&promoted).await?;
+        }
+        if let (None, Operation::Replace { lost: leaving, .. }) = (&lost, &operation) {
             // Its masters hand over first, so that nothing is lost that only they have. An interrupted command starts
             // again here.
+            self.finish_hand_overs(leaving).await?;
             self.hand_over(promoted, &how.planned.message).await?;
             if proposal::after(&self.held, &operation).map_err(unwrapped)?.text == self.held.document().text() {
                 return Ok(exit_code::code(exit_code::OK));
@@ -225,55 +241,6 @@ impl Committed {
         Ok(())
     }
 
-    /// Checks the slaves that are to become masters. A slave is refused if it does not answer, if it is not in sync
-    /// with a running master, or if it never was in sync with an absent one.
-    pub async fn can_take_over(&self, promoted: &[(BrokerName, HostName)], accepts_loss: bool) -> anyhow::Result<()> {
-        let report = status::of_agent(self.agent).await?;
-        for (group, host) in promoted {
-            let Some(slave) = status::instance_of(&report, group, host) else {
-                bail!(text!(
-                    "nothing was changed: {host} does not answer, and has the slave of {group}",
-                    "没有做任何更改：{host} 没有回答，而 {group} 的从节点在它上面"
-                ));
-            };
-            let master = self.held.document().placement().master(group);
-            if master
-                .and_then(|master| status::instance_of(&report, group, master))
-                .is_some_and(|master| master.answers)
-            {
-                if !slave.is_ready() {
-                    bail!(text!(
-                        "nothing was changed: the slave of {group} on {host} is not in sync; `rocketmq-agent status` says when it is",
-                        "没有做任何更改：{host} 上 {group} 的从节点没有同步；`rocketmq-agent status` 显示它何时同步"
-                    ));
-                }
-                continue;
-            }
-            let lacks = |it: &&Cause| TOPICS_LOST.is(it) || TOPICS_NOT_COPIED.is(it);
-            if let Some(cause) = slave.reasons.iter().find(lacks).filter(|_| !accepts_loss) {
-                bail!(text!(
-                    "nothing was changed: the slave of {group} on {host}: {}. --yes --accept-loss goes on with what it has",
-                    "没有做任何更改：{host} 上 {group} 的从节点：{}。--yes --accept-loss 会以它已有的内容继续",
-                    cause.what
-                ));
-            }
-            let newest = self.held.document().placement().timeline(group);
-            match slave.in_sync_in(newest) {
-                Some(at) => say(text!(
-                    "{group}: {host} last had all messages at {}",
-                    "{group}：{host} 最后一次拥有全部消息是在 {}",
-                    clock::in_words(at)
-                ))?,
-                None if accepts_loss => {}
-                None => bail!(text!(
-                    "nothing was changed: the slave of {group} on {host} is not known to have all messages. --yes --accept-loss goes on with what it has",
-                    "没有做任何更改：{host} 上 {group} 的从节点不一定有全部消息。--yes --accept-loss 会以它已有的内容继续"
-                )),
-            }
-        }
-        Ok(())
-    }
-
     /// Commits an operation, and waits until the hosts that answer work from it.
     pub async fn commit(&mut self, operation: Operation, lost: Option<HostName>, message: &str) -> anyhow::Result<()> {
         let voters = self.voters(lost.as_ref(), &operation);
@@ -304,7 +271,7 @@ impl Committed {
 
     /// Reports for each group when its new master serves, and before that what it waits for. With `takes_sends`, the
     /// master must also accept sends.
-    async fn until_promoted(
+    pub async fn until_promoted(
         &self,
         mut promoted: Vec<(BrokerName, HostName)>,
         takes_sends: bool,

@@ -20,6 +20,7 @@ use rocketmq_agent_domain::{
     cluster_file::{choices::SyncPolicy, with_groups, with_host, with_topics_from, without_host},
     language::Text,
     operations::membership::{Operation, OperationError},
+    operations::waiver::Waived,
     placement::drained::Drained,
     rollout::ROUTES_AGE,
     vocabulary::{BrokerName, HostName},
@@ -124,12 +125,13 @@ impl Committed {
             let host = slave.host.clone();
             promoted.push((group, host));
         }
-        self.can_take_over(&promoted, false).await?;
+        self.can_take_over(&promoted, Waived::default()).await?;
         // The file of before the promotions is the file after them.
         let text = without_host(self.held.document().text(), &host).context(UNREADABLE)?;
         if let Some(code) = how.ends_here()? {
             return Ok(code);
         }
+        self.finish_hand_overs(&host).await?;
         self.switch_over(promoted, &how.message).await?;
         self.commit(drain, None, &how.message).await?;
         self.until_drained(&topology, &host).await?;

@@ -14,7 +14,7 @@ use crate::{
 };
 use anyhow::bail;
 use rocketmq_agent_domain::{
-    operations::balance::balance,
+    operations::{balance::balance, waiver::Waived},
     vocabulary::{BrokerName, HostName},
 };
 use std::process::ExitCode;
@@ -34,7 +34,7 @@ impl Committed {
                 "{group}：{host} 将成为它的主节点，带着它已有的全部消息"
             ))?;
         }
-        self.can_take_over(&promoted, false).await?;
+        self.can_take_over(&promoted, Waived::default()).await?;
         if let Some(code) = how.ends_here()? {
             return Ok(code);
         }
