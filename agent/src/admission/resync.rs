@@ -11,6 +11,7 @@ use crate::{
     resend,
     store::{
         commit_log::{Comparison, LocalLog, Log, LogError, Pair, Side, compare},
+        divergence,
         set_aside::set_aside,
     },
     supervise,
@@ -87,7 +88,7 @@ impl Surplus {
         let common = theirs.clamp(min, own.end)..own.end;
         let from = match compare(pair, common.clone(), enough(Role::Master)).await? {
             Comparison::Differs(TailState::MasterLacks { from: at } | TailState::Diverged { at, .. }) => at,
-            _ => own.end,
+            _ => other.end.max(common.start),
         };
         Ok(Self { older: common.start - min, tail: from.min(own.end)..own.end })
     }
@@ -104,7 +105,7 @@ impl Resync {
         let Some(folder) = self.set_aside.as_ref().filter(|_| !tail.is_empty()) else { return Ok(None) };
         files::make_directory(folder, 0o750, None)?;
         let file = folder.join(format!("{:020}-{:020}.messages", tail.start, tail.end));
-        self.log.copy_out(tail, file.clone()).await?;
+        self.log.copy_out(vec![tail], file.clone()).await?;
         Ok(Some(file))
     }
 }
@@ -171,7 +172,11 @@ impl Admission {
         let runs = supervise::occupant_of(launch)?.is_some();
         let pair = Pair { local: &local, side: Side::Slave, remote: &log };
         let own = Extent { min, end, file_size, ..extent.clone() };
-        let surplus = Surplus::of::<_, PairError>(&pair, &own, &extent).await?;
+        let mut surplus = Surplus::of::<_, PairError>(&pair, &own, &extent).await?;
+        // The comparison looks only at the end of the logs, and a known difference may lie far before it.
+        if let Some(known) = divergence::note(launch, master).read()? {
+            surplus.tail.start = surplus.tail.start.min(known.offset.max(min.unwrap_or_default()));
+        }
         let with_tail = Extent { end: extent.end + (surplus.tail.end - surplus.tail.start), ..extent };
         let set_aside = lacks_room(&launch.directory, &with_tail).is_none().then(|| resend::folder(launch));
         Ok(Resync { master: master.clone(), size, store: store.root.clone(), runs, surplus, log: local, set_aside })

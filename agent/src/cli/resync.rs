@@ -43,8 +43,8 @@ impl Resync {
         let is_loss = found.surplus.size().0 > 0;
         say(match is_loss {
             true => text!(
-                "its master lacks {} of them. Consumers cannot read these after the resync",
-                "它的主节点缺少其中的 {}。重新复制之后，消费者读不到这些消息",
+                "its master lacks up to {} of them. Consumers cannot read these after the resync",
+                "它的主节点最多缺少其中的 {}。重新复制之后，消费者读不到这些消息",
                 found.surplus.size()
             ),
             false => text!("its master has all of them", "它的主节点有其中的全部消息"),
