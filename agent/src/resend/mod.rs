@@ -1,5 +1,5 @@
 //! Sends the messages of a set-aside file to their group's master again, at least once. The agent's task and
-//! `messages --resend` share this sender. Beside `FROM-TO.messages` lie:
+//! `messages --resend` share this sender. Beside `FILE.messages` lie:
 //!
 //! | suffix | written by | meaning |
 //! |---|---|---|
