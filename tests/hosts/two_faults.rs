@@ -29,8 +29,9 @@ pub fn of_power() -> Vec<Suite<Lab>> {
         suite!("ahead", readme().with_timers(), alone::a_consumer_that_read_what_only_the_master_had_misses_nothing),
         suite!(
             "ahead-4.9.4",
-            Lab::of_the_readme("4.9.4", "2m-2s-sync"),
-            alone::a_consumer_that_read_what_only_the_master_had_misses_nothing,
+            // A sync master of 4.x acknowledges nothing that only it has.
+            Lab::of_the_readme("4.9.4", "2m-2s-async"),
+            alone::a_consumer_that_read_a_lost_tail_skips_no_new_message,
         ),
         suite!(
             "ahead-async",
