@@ -25,7 +25,7 @@ use std::{
     time::{Duration, Instant},
 };
 use tokio::sync::watch;
-use tracing::{debug, info, warn};
+use tracing::{debug, error, info, warn};
 
 const TIMEOUT: Duration = Duration::from_secs(5);
 /// How long an order lasts once the master answers. Clients ask for routes every 30 s, and send a heartbeat as often.
@@ -78,6 +78,11 @@ pub fn spawn(
                 match run.step(&master, &order).await {
                     Ok(()) if !order.is_applied => changed.notify_one(),
                     Ok(()) => {}
+                    // The master is fenced meanwhile, and that must end.
+                    Err(error) if run.began.elapsed() >= WINDOW => {
+                        error!(instance = %name, "{name}: its consumers are not moved back, and may skip messages: {error:#}");
+                        note.remove().unwrap_or_else(|error| warn!("{:#}", anyhow::Error::from(error)));
+                    }
                     Err(error) => warn!(instance = %name, "{name}: cannot move its consumers back yet: {error:#}"),
                 }
                 runs.insert(name.clone(), run);
