@@ -77,7 +77,7 @@ fn suites() -> Vec<Suite<Lab>> {
                 doctor::doctor_names_what_is_wrong_with_a_machine_and_says_when_it_is_right,
                 doctor::doctor_names_what_does_not_get_through_between_hosts_and_says_when_it_does,
                 crashes::an_upgrade_of_the_package_disturbs_no_jvm_and_no_send,
-                power::what_was_acknowledged_survives_hosts_that_lose_their_power,
+                alone::a_master_that_acknowledges_alone_loses_nothing_with_its_power,
                 faults::hosts_that_cannot_reach_each_other_say_so_and_come_together_again,
                 faults::a_full_disk_is_named_and_clears,
                 one_file::with_one_secret_and_a_witness_three_hosts_keep_one_file,
