@@ -72,7 +72,7 @@ pub fn diverged_survives_restarts_of_both_agents_and_a_longer_log(lab: &mut Lab)
         ["vm1", "vm2"].iter().any(|host| lab.cluster(host).is_ok_and(|it| it.ready))
     });
     until_diverged(lab);
-    lab.vm("vm2").ok(&["rocketmq-agent", "resync", GROUP, "--yes"]);
+    lab.vm("vm2").ok(&["rocketmq-agent", "resync", GROUP, "--yes", "--accept-loss"]);
     lab.until_ready();
     all_logs_agree(lab);
 }
