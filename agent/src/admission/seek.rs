@@ -91,6 +91,9 @@ impl Admission {
         // Wait until the agent has written the configuration for the new role.
         while !seeker::is_rendered(instance)? {
             sleep(PAUSE).await;
+            if self.inventory()?.desired.instance(name) != Some(instance) {
+                return Ok(false);
+            }
         }
         // The permit reports the weakest of the grounds.
         if let Some((partner, grounds)) = tries.granted.iter().max_by_key(|(_, grounds)| grounds.doubt()) {
@@ -195,6 +198,12 @@ impl Admission {
             // The other member follows this one when it is back, and gives up what it has beyond it.
             Ok(other) if seeker.launch.role == Role::Master && other.timeline < seeker.timeline => {
                 return Ok(Attempt::Granted(Grounds::Promoted));
+            }
+            // Its place was granted on silence, and the other host has a promotion that this one has not heard of.
+            Ok(other) if other.newest > own.newest => {
+                tries.is_seated = false;
+                let cause = admission::finding::COMPARING.with(&[("host", &seeker.partner)]);
+                return Ok(Attempt::Waits(Pending { cause, end: Some(own.end), lacks: false }));
             }
             Ok(other) => other,
             Err(LinkError::Older) => {
