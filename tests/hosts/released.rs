@@ -37,13 +37,13 @@ pub fn a_cluster_of_de5c657e_is_upgraded_under_load_and_no_broker_restarts(lab: 
     all_logs_agree(lab);
 }
 
-/// Both masters run on vm1.
+/// The warning asks for the restart. With `restart_pending`, an automatic roll-out would restart them for the upgrade.
 fn says_that_its_brokers_are_exposed(lab: &Lab) {
     for (host, group) in MEMBERS {
         poll(LONG, &format!("{group} of {host} is exposed until its restart"), || {
             let it = lab.instance(host, group)?;
-            let warns = host != "vm1" || it.warnings.iter().any(|warning| warning.what.contains("power"));
-            if it.restart_pending && warns { Ok(()) } else { Err(format!("{:?}", it.warnings)) }
+            let warns = it.warnings.iter().any(|warning| warning.id == "flush-exposed");
+            if warns { Ok(()) } else { Err(format!("{:?}", it.warnings)) }
         });
     }
 }
