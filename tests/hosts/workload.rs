@@ -4,6 +4,7 @@ use crate::{
     commit_logs::GROUPS,
     lab::Lab,
     ledger::{Ledger, Verdict},
+    members::member,
     real::{LONG, poll},
     vm::DATA,
 };
@@ -22,9 +23,9 @@ pub const TOPIC: &str = "Mixed";
 pub const OFFSETS: &str = "Mixed@Reader";
 /// Longer than any delay and than the wait for a first retry.
 const QUIET: Duration = Duration::from_secs(12);
-/// The longest pause in deliveries. A client needs 30 s for a new route, 30 s for a pull that gets no answer, and 20 s
-/// for a rebalance.
-const STALLED: Duration = Duration::from_secs(100);
+/// The longest pause in deliveries. A client needs 30 s for a new route, 120 s to replace a pull that never ends
+/// (`ProcessQueue.isPullExpired`), and 20 s for a rebalance.
+const STALLED: Duration = Duration::from_secs(180);
 
 /// The running clients.
 pub struct Workload {
@@ -115,7 +116,7 @@ impl Workload {
             if holds(&verdict) || progress.elapsed() > STALLED { Ok(verdict) } else { Err(verdict.to_string()) }
         });
         println!("  {}: {verdict}", self.prefix);
-        assert!(holds(&verdict), "{verdict}");
+        assert!(holds(&verdict), "{verdict}; {}", positions(lab));
         verdict
     }
 
@@ -124,6 +125,18 @@ impl Workload {
         let stored = fs::read_to_string(self.path.with_extension("workload.stored")).unwrap();
         self.ledger().verdict(&stored, &set_aside(lab))
     }
+}
+
+/// Returns the consumer's offsets and the ends of its queues. They tell a consumer that stands still from one that skipped.
+fn positions(lab: &Lab) -> String {
+    let of = |group: &str| {
+        let master = member(lab, lab.master_of(group), group);
+        let offsets = lab.wait(master.consumer_offsets()).ok().and_then(|mut all| all.remove(OFFSETS));
+        let end = |queue: u32| lab.wait(master.max_offset(TOPIC, queue)).ok();
+        let queues: Vec<_> = offsets.into_iter().flatten().map(|(queue, offset)| (offset, end(queue))).collect();
+        format!("{group} has offsets and ends {queues:?}")
+    };
+    GROUPS.map(of).join(", ")
 }
 
 impl Drop for Workload {
