@@ -54,6 +54,8 @@ pub struct Resync {
     pub store: PathBuf,
     /// Whether the slave runs.
     pub runs: bool,
+    /// The slave is known to differ from a master that serves. Neither is ready before the resync.
+    pub is_diverged: bool,
     /// What the slave has and the master lacks.
     pub surplus: Surplus,
     log: LocalLog,
@@ -179,7 +181,17 @@ impl Admission {
         }
         let with_tail = Extent { end: extent.end + (surplus.tail.end - surplus.tail.start), ..extent };
         let set_aside = lacks_room(&launch.directory, &with_tail).is_none().then(|| resend::folder(launch));
-        Ok(Resync { master: master.clone(), size, store: store.root.clone(), runs, surplus, log: local, set_aside })
+        let is_diverged = extent.serving && divergence::note(launch, master).exists();
+        Ok(Resync {
+            master: master.clone(),
+            size,
+            store: store.root.clone(),
+            runs,
+            is_diverged,
+            surplus,
+            log: local,
+            set_aside,
+        })
     }
 
     /// Has a slave resynced if it starts while the order lasts.

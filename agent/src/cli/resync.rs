@@ -76,7 +76,8 @@ impl Resync {
         let _order = admission.resync(&name)?;
         let verb = if found.runs { ByHand::Restart } else { ByHand::Start };
         let (instances, message) = (vec![name.clone().into()], self.message);
-        let order = Order { instances, now: false, wait: self.wait, message, to: None };
+        // The gate of a restart wants both members ready, which only this restart can bring about.
+        let order = Order { instances, now: found.runs && found.is_diverged, wait: self.wait, message, to: None };
         order.run(verb, settings).await
     }
 }
