@@ -5,7 +5,10 @@ use rocketmq_agent_domain::{
     desired::{HostFacts, Java, desired, namesrv_addresses},
     operations::import::{Found, ImportError, Running, Tables, cluster_file},
     placement::{Placement, place},
-    rocketmq::properties,
+    rocketmq::{
+        flush::{self, Flush},
+        properties,
+    },
     topology::{self, Topology},
     vocabulary::Size,
 };
@@ -66,9 +69,14 @@ fn the_file_of_a_cluster_that_runs_places_and_sets_what_runs() {
         let (again, same, found_again) = of(&made.text);
         assert_eq!((same, again.mode), (placement, topology.mode), "{}:\n{}", path.display(), made.text);
         assert!(made.notes.iter().all(|note| note.ends_with("is a secret and was left out")), "{:#?}", made.notes);
-        // The import leaves out only values that are RocketMQ's default.
+        // The import leaves out only values that are RocketMQ's default. The agent manages a flush mode that is left out.
         for (again, before) in found_again.brokers.iter().zip(&found.brokers) {
-            let differs = again.config.iter().find(|(key, value)| before.config.get(*key) != Some(value));
+            let is_managed = flush::is_switchable(&again.config) && Flush::of(&before.config) != Some(Flush::Sync);
+            let mut keys = again
+                .config
+                .iter()
+                .filter(|(key, _)| !is_managed || ![flush::KEY, flush::MARKER].contains(&key.as_str()));
+            let differs = keys.find(|(key, value)| before.config.get(*key) != Some(value));
             assert_eq!(differs, None, "{}:\n{}", path.display(), made.text);
         }
         imported += 1;
