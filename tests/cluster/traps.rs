@@ -50,11 +50,13 @@ pub fn with_its_master_down_a_slave_is_read_from(lab: &mut Lab) {
     let master = lab.broker("vm1", "broker-a");
     let sent = lab.wait(master.send(OutgoingMessage::new("broker-a", 0, "kept by the slave"))).unwrap();
     assert_eq!(sent.status, SendStatus::SendOk);
+    let slave = lab.broker("vm2", "broker-a");
+    // A slave of 5.x copies the topics only once a minute.
+    until(LONG, "the slave has the topic", || lab.wait(slave.topics()).is_ok_and(|all| all.contains_key("Thousand")));
     let pid = lab.pid("vm1", "broker-a");
     with_frozen_agent(lab, "vm1", |lab| {
         kill_9(pid);
         until(LONG, "the master has ended", || !is_running(pid));
-        let slave = lab.broker("vm2", "broker-a");
         let body = poll(LONG, "the slave answers a pull", || {
             let pulled = lab.wait(slave.pull(TOOLS_CONSUMER_GROUP, "broker-a", 0, sent.queue_offset, 1));
             let pulled = pulled.map_err(|error| error.to_string())?;
