@@ -226,12 +226,15 @@ fn needs_hosts(goal: &Goal, expected: &ExpectedBroker, facts: &BrokerFacts) -> b
 
 /// Sets the keys of the cluster file that need no restart. `taken` holds them as of the last time that it had them all.
 async fn take_keys(look: &Look<'_>, taken: &mut Option<Live>, writer: &mut Writer<'_>) {
-    match due(&look.expected.live, look.config, taken.as_ref()) {
+    if taken.as_ref() == Some(&look.expected.live) {
+        return;
+    }
+    // The probe keeps only the keys of the file that it asked for, and that may be the file before this one.
+    let Some(mut config) = writer.read().await else { return };
+    match due(&look.expected.live, &config, taken.as_ref()) {
         Due::Nothing => *taken = Some(look.expected.live.clone()),
         Due::Set(keys) if look.is_of_release() => {
-            if let Some(mut config) = writer.read().await {
-                writer.set(&mut config, keys.iter()).await;
-            }
+            writer.set(&mut config, keys.iter()).await;
         }
         Due::Set(_) | Due::Drifted => {}
     }
