@@ -80,7 +80,9 @@ pub fn spawn(
                     Ok(()) => {}
                     // The master is fenced meanwhile, and that must end.
                     Err(error) if run.began.elapsed() >= WINDOW => {
-                        error!(instance = %name, "{name}: its consumers are not moved back, and may skip messages: {error:#}");
+                        if !order.is_applied {
+                            error!(instance = %name, "{name}: its consumers are not moved back, and may skip messages: {error:#}");
+                        }
                         note.remove().unwrap_or_else(|error| warn!("{:#}", anyhow::Error::from(error)));
                     }
                     Err(error) => warn!(instance = %name, "{name}: cannot move its consumers back yet: {error:#}"),
