@@ -92,7 +92,8 @@ impl Lab {
 
     /// Switches the timer wheel on. Without the optimising compiler it would take half a core for each broker.
     pub fn with_timers(self) -> Self {
-        self.with_optimised_brokers().edited(|file| file.replace(NO_TIMERS, ""))
+        // With its timer wheel, a broker ran out of a heap of 256M after a recovery.
+        self.with_optimised_brokers().edited(|file| file.replace(NO_TIMERS, "").replace("\"256M\"", "\"512M\""))
     }
 
     pub fn has_timers(&self) -> bool {
