@@ -92,8 +92,7 @@ impl Lab {
 
     /// Switches the timer wheel on. Without the optimising compiler it would take half a core for each broker.
     pub fn with_timers(self) -> Self {
-        // With its timer wheel, a broker ran out of a heap of 256M after a recovery.
-        self.with_optimised_brokers().edited(|file| file.replace(NO_TIMERS, "").replace("\"256M\"", "\"512M\""))
+        self.with_optimised_brokers().edited(|file| file.replace(NO_TIMERS, ""))
     }
 
     pub fn has_timers(&self) -> bool {
