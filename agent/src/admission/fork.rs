@@ -7,6 +7,7 @@ use super::{
 };
 use crate::{
     host::{clock, files},
+    resend,
     rocketmq::remoting::Client,
     store::{
         branches,
@@ -138,7 +139,7 @@ impl Admission {
 
 /// Returns the folder for lost branches, and makes it if it is missing.
 fn folder(seeker: &Seeker<'_>) -> Result<PathBuf, LogError> {
-    let folder = seeker.launch.directory.join("set-aside");
+    let folder = resend::folder(seeker.launch);
     files::make_directory(&folder, 0o750, None).map_err(|error| unwritten(folder.clone(), error))?;
     Ok(folder)
 }
