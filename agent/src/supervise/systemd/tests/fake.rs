@@ -21,6 +21,8 @@ struct State {
     questions: usize,
     refuse: Option<fdo::Error>,
     jobs: u32,
+    /// One for each agent that has connected.
+    servers: Vec<Connection>,
 }
 
 /// The folder that holds a link to each enabled unit.
@@ -47,14 +49,13 @@ struct Unit {
 /// The handle by which the tests control the fake.
 pub struct Fake {
     state: Arc<Mutex<State>>,
-    servers: Mutex<Vec<Connection>>,
 }
 
 impl Fake {
     pub async fn new(units: PathBuf) -> Self {
         fs::create_dir(units.join(WANTED)).unwrap();
         let state = State { units, ..State::default() };
-        Self { state: Arc::new(Mutex::new(state)), servers: Mutex::default() }
+        Self { state: Arc::new(Mutex::new(state)) }
     }
 
     /// Returns the connection that an agent uses instead of the system bus.
@@ -69,7 +70,7 @@ impl Fake {
         for name in ["namesrv", "broker-a"] {
             expose(&server, &self.state, &format!("rocketmq-{name}.service")).await;
         }
-        self.servers.lock().unwrap().push(server);
+        self.state.lock().unwrap().servers.push(server);
         client.unwrap()
     }
 
@@ -98,14 +99,12 @@ impl Fake {
 
     /// Executes the restart that systemd does by itself after a while.
     pub async fn restart_by_itself(&self, unit: &str) {
-        let server = self.servers.lock().unwrap().last().unwrap().clone();
-        run(&server, &self.state, unit).await;
+        run(&self.state, unit).await;
     }
 
     /// Acts like `systemctl stop`.
     pub async fn stop_by_hand(&self, unit: &str) {
-        let server = self.servers.lock().unwrap().last().unwrap().clone();
-        stop(&server, &self.state, unit).await;
+        stop(&self.state, unit).await;
     }
 
     /// Acts like `systemctl disable`.
@@ -121,7 +120,10 @@ impl Fake {
 
 impl Drop for Fake {
     fn drop(&mut self) {
-        for unit in self.state.lock().unwrap().loaded.values().filter(|unit| unit.main_pid != 0) {
+        let mut state = self.state.lock().unwrap();
+        // Each server holds the state.
+        state.servers.clear();
+        for unit in state.loaded.values().filter(|unit| unit.main_pid != 0) {
             signal(unit.main_pid, Signal::KILL);
         }
     }
@@ -147,7 +149,7 @@ async fn expose(server: &Connection, state: &Arc<Mutex<State>>, unit: &str) {
 }
 
 /// Runs the unit's command and watches its process.
-async fn run(server: &Connection, state: &Arc<Mutex<State>>, unit: &str) {
+async fn run(state: &Arc<Mutex<State>>, unit: &str) {
     let text = fs::read_to_string(state.lock().unwrap().units.join(unit)).unwrap();
     let value = |key: &str| text.lines().find_map(|line| line.strip_prefix(key)).unwrap().to_owned();
     let environment: Vec<(String, String)> = text
@@ -166,7 +168,7 @@ async fn run(server: &Connection, state: &Arc<Mutex<State>>, unit: &str) {
         .spawn()
         .unwrap();
     let pid = child.id();
-    change(server, state, unit, |unit| {
+    change(state, unit, |unit| {
         *unit = Unit {
             active: "active".to_owned(),
             sub: "running".to_owned(),
@@ -177,7 +179,7 @@ async fn run(server: &Connection, state: &Arc<Mutex<State>>, unit: &str) {
         };
     })
     .await;
-    let (server, state, unit) = (server.clone(), Arc::clone(state), unit.to_owned());
+    let (state, unit) = (Arc::clone(state), unit.to_owned());
     tokio::spawn(async move {
         let (ended, end) = tokio::sync::oneshot::channel();
         // A thread and not a task, because the runtime would wait for a task, and so for the process.
@@ -186,7 +188,7 @@ async fn run(server: &Connection, state: &Arc<Mutex<State>>, unit: &str) {
         if state.lock().unwrap().loaded[&unit].main_pid != pid {
             return;
         }
-        change(&server, &state, &unit, |unit| {
+        change(&state, &unit, |unit| {
             unit.main_pid = 0;
             (unit.code, unit.status) = match (status.code(), status.signal()) {
                 (Some(code), _) => (1, code),
@@ -205,9 +207,9 @@ async fn run(server: &Connection, state: &Arc<Mutex<State>>, unit: &str) {
     });
 }
 
-async fn stop(server: &Connection, state: &Arc<Mutex<State>>, unit: &str) {
+async fn stop(state: &Arc<Mutex<State>>, unit: &str) {
     let pid = state.lock().unwrap().loaded[unit].main_pid;
-    change(server, state, unit, |unit| {
+    change(state, unit, |unit| {
         unit.stopping = true;
         (unit.active, unit.sub) = match pid {
             0 => ("inactive".to_owned(), "dead".to_owned()),
@@ -220,12 +222,15 @@ async fn stop(server: &Connection, state: &Arc<Mutex<State>>, unit: &str) {
     }
 }
 
-async fn change(server: &Connection, state: &Arc<Mutex<State>>, unit: &str, change: impl FnOnce(&mut Unit)) {
+async fn change(state: &Arc<Mutex<State>>, unit: &str, change: impl FnOnce(&mut Unit)) {
     change(state.lock().unwrap().loaded.get_mut(unit).unwrap());
     let path = super::bus::path(unit);
-    // The agent may have closed its end already.
-    if let Ok(object) = server.object_server().interface::<_, UnitObject>(path.as_str()).await {
-        let _ = object.get().await.active_state_changed(object.signal_emitter()).await;
+    // systemd tells every agent, not only the one that started the unit. An agent may have closed its end already.
+    let servers = state.lock().unwrap().servers.clone();
+    for server in servers {
+        if let Ok(object) = server.object_server().interface::<_, UnitObject>(path.as_str()).await {
+            let _ = object.get().await.active_state_changed(object.signal_emitter()).await;
+        }
     }
 }
 
@@ -252,13 +257,12 @@ impl Manager {
         name: String,
         _mode: String,
         #[zbus(signal_emitter)] emitter: SignalEmitter<'_>,
-        #[zbus(connection)] server: &Connection,
     ) -> fdo::Result<OwnedObjectPath> {
         self.called(format!("start {name}"));
         if let Some(error) = self.state.lock().unwrap().refuse.take() {
             return Err(error);
         }
-        run(server, &self.state, &name).await;
+        run(&self.state, &name).await;
         let (id, job) = self.job();
         Self::job_removed(&emitter, id, job.clone(), name, "done".to_owned()).await?;
         Ok(job)
@@ -269,23 +273,17 @@ impl Manager {
         name: String,
         _mode: String,
         #[zbus(signal_emitter)] emitter: SignalEmitter<'_>,
-        #[zbus(connection)] server: &Connection,
     ) -> fdo::Result<OwnedObjectPath> {
         self.called(format!("restart {name}"));
-        run(server, &self.state, &name).await;
+        run(&self.state, &name).await;
         let (id, job) = self.job();
         Self::job_removed(&emitter, id, job.clone(), name, "done".to_owned()).await?;
         Ok(job)
     }
 
-    async fn stop_unit(
-        &self,
-        name: String,
-        _mode: String,
-        #[zbus(connection)] server: &Connection,
-    ) -> fdo::Result<OwnedObjectPath> {
+    async fn stop_unit(&self, name: String, _mode: String) -> fdo::Result<OwnedObjectPath> {
         self.called(format!("stop {name}"));
-        stop(server, &self.state, &name).await;
+        stop(&self.state, &name).await;
         Ok(self.job().1)
     }
 
