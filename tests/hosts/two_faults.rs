@@ -93,7 +93,7 @@ pub fn of_members() -> Vec<Suite<Lab>> {
 /// The suites of `make soak`.
 pub fn soak() -> Vec<Suite<Lab>> {
     vec![
-        suite!("random", readme(), soak::power_losses_at_random_moments_lose_and_skip_nothing),
+        suite!("random", readme().with_timers(), soak::power_losses_at_random_moments_lose_and_skip_nothing),
         suite!("instant", readme(), soak::both_hosts_that_lose_their_power_in_one_instant_skip_nothing),
     ]
 }

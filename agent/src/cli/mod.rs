@@ -38,6 +38,7 @@ mod notify;
 mod orders;
 mod place;
 mod plan;
+mod prepare_store;
 mod progress;
 mod question;
 mod ready;
@@ -129,6 +130,8 @@ enum Command {
     Ready(ready::Ready),
     #[command(about = help!("Take over newer consumer offsets from a slave (a master's unit runs this before the start)", "从从节点取得较新的消费进度（主节点的单元在启动前运行这个命令）"), hide = true)]
     CarryOffsets(carry_offsets::CarryOffsets),
+    #[command(about = help!("Prepare a store for its recovery (a broker's unit runs this before the start)", "为存储的恢复做准备（broker 的单元在启动前运行这个命令）"), hide = true)]
+    PrepareStore(prepare_store::PrepareStore),
     #[command(about = help!("Tell the package scripts that root owns the instances' folders", "告诉安装包的脚本：实例的目录属于 root"), hide = true)]
     OwnsHomes,
     #[command(about = help!("Compare a broker's commit log with the other member's, and let it start (its unit needs this at boot)", "把 broker 的 commit log 与另一个成员的比较，然后让它启动（它的单元在开机时需要）"), hide = true)]
@@ -207,6 +210,7 @@ pub fn run(arguments: Arguments) -> ExitCode {
         Command::Run
         | Command::Ready(_)
         | Command::CarryOffsets(_)
+        | Command::PrepareStore(_)
         | Command::OwnsHomes
         | Command::Admit(_)
         | Command::AwaitPermit(_) => Language::English.speak(),
@@ -265,6 +269,7 @@ fn dispatch(arguments: Arguments) -> anyhow::Result<ExitCode> {
         // The start of a unit must not depend on a file that somebody is editing.
         Command::Ready(_)
         | Command::CarryOffsets(_)
+        | Command::PrepareStore(_)
         | Command::OwnsHomes
         | Command::AwaitPermit(_)
         | Command::Import(_)
@@ -318,6 +323,7 @@ fn dispatch(arguments: Arguments) -> anyhow::Result<ExitCode> {
         Command::Support(support) => runtime.block_on(support.run(settings, &config)),
         Command::Ready(ready) => runtime.block_on(ready.run()),
         Command::CarryOffsets(carry) => runtime.block_on(carry.run(settings)),
+        Command::PrepareStore(prepare) => Ok(prepare.run()),
         Command::OwnsHomes => Ok(exit_code::code(exit_code::OK)),
         Command::Admit(admit) => runtime.block_on(admit.run(&config, &LastGood::of(&settings.names))),
         Command::AwaitPermit(wait) => runtime.block_on(wait.run(settings)),

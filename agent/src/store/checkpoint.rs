@@ -26,7 +26,7 @@ pub(super) fn shows_messages(store: &Path) -> io::Result<bool> {
     Ok(times(store)?.is_some_and(|times| times != [0; 2]))
 }
 
-/// Moves the log's time close to that of the queues. A master that started with SYNC_FLUSH records it only when a send
+/// Moves the log's time close to that of the queues. A broker that started with SYNC_FLUSH records it only when a send
 /// waits for the disk (`GroupCommitService.doCommit`), so a recovery would read all that was stored since. Call it as
 /// the store's account while nothing runs on the store.
 ///

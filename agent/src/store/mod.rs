@@ -14,6 +14,8 @@ pub mod mark;
 pub mod master_tables;
 pub mod notes;
 pub mod offsets;
+pub mod recovery;
 pub mod rewind;
 pub mod set_aside;
 pub mod state;
+mod timers;

@@ -3,7 +3,7 @@
 //!
 //! If this fails, it is reported, and the master starts with its own offsets.
 
-use super::{branches, checkpoint, rewind};
+use super::{branches, rewind};
 use crate::{
     host::{
         accounts::Account,
@@ -82,9 +82,6 @@ pub async fn carry(
     has_all: bool,
 ) {
     // A broker's files are always read and written as its account, whoever the caller is.
-    if let Err(error) = unprivileged::run(owner, || checkpoint::advance(store)).flatten() {
-        tracing::warn!("a recovery of {} may take long: {error}", store.display());
-    }
     if has_other_branch(folder) || !unprivileged::run(owner, || file(store).exists()).unwrap_or(false) {
         return;
     }

@@ -8,7 +8,7 @@ mod fill;
 mod fork;
 #[cfg(test)]
 #[allow(clippy::unwrap_used, clippy::panic)]
-mod tests;
+pub(super) mod tests;
 
 pub use aside::Tail;
 pub use compare::{Comparison, Pair, Side, boundary, compare};

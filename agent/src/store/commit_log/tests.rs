@@ -19,7 +19,7 @@ const PAGE: usize = 256;
 const ENOUGH: u64 = 1 << 30;
 
 /// Returns a message in the format of the log, with properties at its end.
-fn message(offset: u64, size: usize, fill: u8) -> Vec<u8> {
+pub fn message(offset: u64, size: usize, fill: u8) -> Vec<u8> {
     let properties = 24;
     let body = vec![fill; size - 94 - properties];
     let mut rest = Vec::new();

@@ -2,7 +2,7 @@
 
 use super::{Embedded, Instance, now};
 use crate::{
-    store::offsets,
+    store::{offsets, recovery},
     supervise::{
         Start, Supervisor, SupervisorError, ending, output,
         preflight::{self, Preflight},
@@ -68,6 +68,9 @@ impl Supervisor for Embedded {
             }
             Preflight::Clear(lock) => {
                 let has_all = self.shared.gate.get().is_some_and(|gate| gate.has_all_of_slave(&launch.instance));
+                if let Some(store) = &launch.store {
+                    recovery::prepare(&store.root, &store.commit_log, self.shared.run_as);
+                }
                 offsets::before_start(launch, self.shared.run_as, has_all).await;
                 self.spawn_process(launch, lock)
             }

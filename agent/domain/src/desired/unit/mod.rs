@@ -124,15 +124,14 @@ pub fn render(launch: &Launch, options: &Options<'_>) -> Result<String, UnitErro
 
     text.section("Service");
     text.line("Type", "exec");
-    if let Some(wait) = admission {
-        text.comment(
-            "Ends when there is a permit: no member starts on a commit log that lacks what the other one has.",
-        );
-        text.line("ExecStartPre", &wait);
-    }
-    if let Some(carry) = carry(launch, options)? {
-        text.comment("Consumer offsets that the slave has newer. Its failure is none of the instance's.");
-        text.line("ExecStartPre", &carry);
+    let steps = [
+        ("Ends when there is a permit: no member starts on a commit log that lacks what the other one has.", admission),
+        ("After a crash: repairs the timer wheel and shortens the recovery. It may fail.", recovery(launch, options)?),
+        ("Consumer offsets that the slave has newer. Its failure is none of the instance's.", carry(launch, options)?),
+    ];
+    for (why, command) in steps.into_iter().filter_map(|(why, command)| Some((why, command?))) {
+        text.comment(why);
+        text.line("ExecStartPre", &command);
     }
     text.comment("flock becomes java: no second process, and no second JVM of this instance while this one lives.");
     text.line("ExecStart", &command(launch, options)?);
@@ -202,6 +201,14 @@ fn admission(launch: &Launch, options: &Options<'_>) -> Result<Option<String>, U
     let Some(agent) = options.agent.filter(|_| !launch.partners.is_empty()) else { return Ok(None) };
     let (script, agent) = (quoting::argument(IF_INSTALLED), quoting::argument(&path_text(agent)?));
     Ok(Some(format!("/bin/sh -c {script} {agent}{} await-permit {}", options.names.option(), launch.instance)))
+}
+
+/// Returns the command that prepares a store for its recovery while no process uses it.
+fn recovery(launch: &Launch, options: &Options<'_>) -> Result<Option<String>, UnitError> {
+    let (Some(agent), Some(store)) = (options.agent, &launch.store) else { return Ok(None) };
+    let argument = |path| path_text(path).map(|text| quoting::argument(&text));
+    let (agent, root, log) = (argument(agent)?, argument(&store.root)?, argument(&store.commit_log)?);
+    Ok(Some(format!("-{} {agent} prepare-store --store {root} --commit-log {log}", locked(options)?.join(" "))))
 }
 
 /// Returns the command that takes over newer consumer offsets while no process uses the store.

@@ -105,7 +105,7 @@ fn a_store_elsewhere_can_be_written_and_its_mount_is_waited_for() {
     let text = render(&launch, &options()).unwrap();
     assert!(text.contains("\nRequiresMountsFor=\"/data/a b/store\"\n"), "{text}");
     assert!(text.contains("\nReadWritePaths=\"/data/a b/store\"\n"), "{text}");
-    assert_eq!(text.matches("/data/").count(), 3, "{text}");
+    assert_eq!(text.matches("/data/").count(), 5, "{text}");
 }
 
 #[test]

@@ -1,0 +1,22 @@
+//! `prepare-store`: prepares a store for its recovery. A broker's unit runs it before the start (ExecStartPre), under
+//! the instance's lock.
+
+use super::{exit_code, log};
+use crate::store::recovery;
+use std::{path::PathBuf, process::ExitCode};
+
+#[derive(Debug, clap::Args)]
+pub(super) struct PrepareStore {
+    #[arg(long, help = help!("The broker's storePathRootDir", "broker 的 storePathRootDir"))]
+    store: PathBuf,
+    #[arg(long, help = help!("The broker's storePathCommitLog", "broker 的 storePathCommitLog"))]
+    commit_log: PathBuf,
+}
+
+impl PrepareStore {
+    pub(super) fn run(self) -> ExitCode {
+        log::init();
+        recovery::prepare(&self.store, &self.commit_log, None);
+        exit_code::code(exit_code::OK)
+    }
+}

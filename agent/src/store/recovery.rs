@@ -1,0 +1,42 @@
+//! Prepares a store that was not closed cleanly for the broker's own recovery.
+
+use super::{
+    checkpoint,
+    commit_log::{Files, LogError},
+    timers,
+};
+use crate::host::{accounts::Account, files, unprivileged, untrusted};
+use rustix::fs::{FlockOperation, OFlags, fcntl_lock};
+use std::{io, path::Path};
+
+/// Prepares a store as its `owner`, and logs a failure. The caller must hold the instance's lock.
+pub fn prepare(store: &Path, commit_log: &Path, owner: Option<Account>) {
+    let prepared = unprivileged::run(owner, || prepare_files(store, commit_log));
+    match prepared.unwrap_or_else(|source| Err(LogError::read(store, source))) {
+        Ok(0) => {}
+        Ok(slots) => tracing::warn!("{}: repaired {slots} slots of the timer wheel", store.display()),
+        Err(error) => {
+            tracing::warn!("cannot prepare {} for its recovery: {:#}", store.display(), anyhow::Error::from(error));
+        }
+    }
+}
+
+fn prepare_files(store: &Path, commit_log: &Path) -> Result<usize, LogError> {
+    let names = files::entries(store).map_err(|error| LogError::read(store, io::Error::other(error)))?;
+    let has = |prefix: &str| names.iter().any(|name| name.starts_with(prefix));
+    if !names.iter().any(|name| name == "abort") {
+        return Ok(0);
+    }
+    // A broker that somebody started by hand has this lock, and not the instance's.
+    let lock = untrusted::open_or_make(&store.join("lock"), OFlags::WRONLY, 0o640);
+    let lock = lock.and_then(|lock| Ok(fcntl_lock(&lock, FlockOperation::NonBlockingLockExclusive).map(|()| lock)?));
+    let _lock = lock.map_err(|source| LogError::Write { path: store.join("lock"), source })?;
+    checkpoint::advance(store).map_err(|source| LogError::Write { path: store.join("checkpoint"), source })?;
+    // With `timerWheelSnapshotFlush` the broker recovers from a snapshot.
+    if has("timerwheel.") {
+        return Ok(0);
+    }
+    // DLedger keeps the messages in a log of its own.
+    let messages = if has("dledger-") { None } else { Some(Files::open(commit_log)?) };
+    timers::repair(store, messages.as_ref())
+}
