@@ -82,3 +82,20 @@ pub fn a_master_whose_agent_is_stopped_is_not_replaced_by_a_promotion(lab: &mut 
     all_is_well(lab, clients);
     assert_eq!((lab.pids(), generation(lab, "vm1")), before);
 }
+
+/// A clone has the disk of its original and another address. Here the original is off meanwhile.
+pub fn a_clone_of_a_host_starts_no_broker(lab: &mut Lab) {
+    let (clients, original) = (Workload::start(lab, "clone"), lab.vm("vm2").address);
+    lab.moves("vm2", [10, 77, 0, 42].into());
+    lab.vm("vm2").reboot();
+    let vm = lab.host("vm2");
+    until(LONG, "the clone names the address that it lacks", || {
+        let journal = vm.ok(&["journalctl", "-b", "-u", "rocketmq-admission@*"]);
+        journal.contains(&format!("does not have the address {original}"))
+    });
+    never(PATIENCE, "a broker runs on the clone", || {
+        ["rocketmq-broker-a", "rocketmq-broker-b"].iter().any(|unit| vm.property(unit, "MainPID") != "0")
+    });
+    lab.moves("vm2", original);
+    all_is_well(lab, clients);
+}

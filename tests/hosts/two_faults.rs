@@ -79,6 +79,7 @@ pub fn of_members() -> Vec<Suite<Lab>> {
             one_master::a_master_that_acknowledged_alone_stops_when_it_is_cut_off,
         ),
         suite!("old-master", readme(), one_master::an_old_master_does_not_start_while_only_the_other_agent_is_stopped),
+        suite!("clone", readme(), one_master::a_clone_of_a_host_starts_no_broker),
         suite!("partition", readme(), one_master::what_an_old_master_acknowledged_in_a_partition_is_delivered_again),
         suite!("planned", readme().with_timers(), planned::a_switchover_and_a_rebalance_fail_only_ordered_sends),
         suite!("restart", readme(), planned::a_restarted_master_takes_sends_although_the_other_host_is_lost_meanwhile),

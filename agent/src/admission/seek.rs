@@ -10,7 +10,7 @@ use super::{
 };
 use crate::{
     config::inventory::Inventory,
-    host::clock,
+    host::{clock, machine},
     store::{
         branches,
         commit_log::{LocalLog, Pair, Side, fork},
@@ -25,6 +25,7 @@ use rocketmq_agent_domain::{
     health::report::InstanceReport,
     language::Text,
     placement::timeline::Timeline,
+    plan,
     rocketmq::commit_log::Extent,
     vocabulary::{InstanceName, Role, Size},
 };
@@ -76,6 +77,11 @@ impl Admission {
                 self.grant(launch, partner, Grounds::Runs)?;
             }
             return Ok(!is_to_stop);
+        }
+        // A clone has the name, the secret and the stores of its original. Its slave would acknowledge in that one's place.
+        if let Some(cause) = machine::addresses().ok().and_then(|all| plan::missing_address(&inventory.desired, &all)) {
+            self.tell(name, tries, Pending { cause, end: None, lacks: false });
+            return Ok(false);
         }
         if let Some(pending) = self.missing_seat(&inventory, name, tries).await? {
             self.tell(name, tries, pending);
