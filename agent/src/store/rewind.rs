@@ -1,7 +1,11 @@
 //! The note that orders a master's consumers back to a fork. `tasks::rewind` carries it out.
 
 use super::{notes::Note, state::StoreError};
-use rocketmq_agent_domain::{admission::rewind::Rewind, desired::launch::Launch, vocabulary::Role};
+use rocketmq_agent_domain::{
+    admission::rewind::Rewind,
+    desired::launch::Launch,
+    vocabulary::{Cause, Role},
+};
 use std::path::Path;
 
 /// Returns an instance's note.
@@ -24,5 +28,10 @@ pub fn order(launch: &Launch, rewind: Rewind) -> Result<(), StoreError> {
 
 /// Returns whether a master's consumers may hold offsets of messages that its log has lost.
 pub fn is_pending(launch: &Launch) -> bool {
-    launch.role == Role::Master && note(launch).read().is_ok_and(|note| note.is_some_and(|it| !it.is_applied))
+    launch.role == Role::Master && note(launch).read().is_ok_and(|note| note.is_some_and(|it| it.is_fence()))
+}
+
+/// Returns the warning for a master that takes sends although its consumers are not moved back.
+pub fn warning(launch: &Launch) -> Option<Cause> {
+    note(launch).read().ok()??.warning()
 }

@@ -78,12 +78,15 @@ pub fn spawn(
                 match run.step(&master, &order).await {
                     Ok(()) if !order.is_applied => changed.notify_one(),
                     Ok(()) => {}
+                    Err(_) if run.began.elapsed() >= WINDOW && order.is_applied => {
+                        note.remove().unwrap_or_else(|error| warn!("{:#}", anyhow::Error::from(error)));
+                    }
+                    Err(error) if order.is_overdue => debug!(instance = %name, "{name}: no rewind yet: {error:#}"),
                     // The master is fenced meanwhile, and that must end.
                     Err(error) if run.began.elapsed() >= WINDOW => {
-                        if !order.is_applied {
-                            error!(instance = %name, "{name}: its consumers are not moved back, and may skip messages: {error:#}");
-                        }
-                        note.remove().unwrap_or_else(|error| warn!("{:#}", anyhow::Error::from(error)));
+                        error!(instance = %name, "{name}: its consumers are not moved back, and may skip messages: {error:#}");
+                        let noted = note.write(&Rewind { is_overdue: true, ..order });
+                        noted.unwrap_or_else(|error| warn!("{:#}", anyhow::Error::from(error)));
                     }
                     Err(error) => warn!(instance = %name, "{name}: cannot move its consumers back yet: {error:#}"),
                 }

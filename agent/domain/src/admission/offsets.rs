@@ -51,11 +51,15 @@ pub fn ahead(own: &Offsets, slave: &Offsets, end: impl Fn(&str, u32) -> Option<i
 
 /// Returns the offsets of both tables, of two for one queue the further one.
 pub fn furthest(one: &Offsets, other: &Offsets) -> Offsets {
+    merged(one, other, i64::max)
+}
+
+pub(super) fn merged(one: &Offsets, other: &Offsets, choose: fn(i64, i64) -> i64) -> Offsets {
     let mut offsets = one.clone();
     for (entry, queues) in other {
         let own = offsets.entry(entry.clone()).or_default();
         for (queue, offset) in queues {
-            own.entry(*queue).and_modify(|own| *own = (*own).max(*offset)).or_insert(*offset);
+            own.entry(*queue).and_modify(|own| *own = choose(*own, *offset)).or_insert(*offset);
         }
     }
     offsets

@@ -4,8 +4,12 @@
 //! New messages take the queue offsets of the lost ones. A consumer that has read the lost ones would skip them. One
 //! that RocketMQ corrects by itself jumps to the queue's present end, and drops what it had fetched but not consumed.
 
-use super::offsets::Offsets;
-use crate::{rocketmq::topics::is_group_of_users, vocabulary::Timestamp};
+use super::offsets::{Offsets, merged};
+use crate::{
+    health::finding::NOT_REWOUND,
+    rocketmq::topics::is_group_of_users,
+    vocabulary::{Cause, Timestamp},
+};
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 
@@ -25,6 +29,9 @@ pub struct Rewind {
     pub may_lack_groups: bool,
     /// A running master has taken all ceilings, so each is at or before the fork.
     pub is_applied: bool,
+    /// The master has refused the order for so long that it takes sends again. The agent goes on trying.
+    #[serde(default)]
+    pub is_overdue: bool,
 }
 
 /// One consumer offset to set.
@@ -52,15 +59,8 @@ pub fn queues(offsets: &Offsets) -> impl Iterator<Item = (&str, &str, u32, i64)>
 }
 
 /// Returns the offsets of both tables, of two for one queue the lower one.
-pub fn lowest(one: &Offsets, other: &Offsets) -> Offsets {
-    let mut offsets = one.clone();
-    for (entry, queues) in other {
-        let own = offsets.entry(entry.clone()).or_default();
-        for (queue, offset) in queues {
-            own.entry(*queue).and_modify(|own| *own = (*own).min(*offset)).or_insert(*offset);
-        }
-    }
-    offsets
+fn lowest(one: &Offsets, other: &Offsets) -> Offsets {
+    merged(one, other, i64::min)
 }
 
 /// Moves each offset that lies behind its queue's fork back to it.
@@ -74,6 +74,15 @@ pub fn clamp(offsets: &mut Offsets, forks: &QueueForks) {
 }
 
 impl Rewind {
+    /// Returns whether the master must refuse sends for this order.
+    pub fn is_fence(&self) -> bool {
+        !self.is_applied && !self.is_overdue
+    }
+
+    pub fn warning(&self) -> Option<Cause> {
+        (self.is_overdue && !self.is_applied).then(|| NOT_REWOUND.with(&[("offset", &self.fork)]))
+    }
+
     /// Returns one order for this one and an `earlier` one that has not ended.
     pub fn after(self, earlier: Option<Self>) -> Self {
         let Some(earlier) = earlier else { return self };
@@ -122,7 +131,7 @@ mod tests {
     }
 
     fn order(fork: u64, ceilings: Offsets) -> Rewind {
-        Rewind { fork, at: Timestamp(fork), ceilings, may_lack_groups: false, is_applied: false }
+        Rewind { fork, at: Timestamp(fork), ceilings, may_lack_groups: false, is_applied: false, is_overdue: false }
     }
 
     fn set(ceiling: Offsets, present: Offsets, fork: i64) -> Vec<i64> {
@@ -153,6 +162,16 @@ mod tests {
         assert_eq!(second.clone().after(Some(first.clone())), first);
         let applied = Rewind { is_applied: true, ..first };
         assert_eq!(second.after(Some(applied)), order(900, table("T@g", 5)));
+    }
+
+    #[test]
+    fn an_overdue_order_turns_from_a_fence_into_a_warning_and_keeps_its_fork() {
+        let fresh = order(700, table("T@g", 5));
+        let overdue = Rewind { is_overdue: true, ..fresh.clone() };
+        let applied = Rewind { is_applied: true, ..overdue.clone() };
+        let shown = [&fresh, &overdue, &applied].map(|order| (order.is_fence(), order.warning().is_some()));
+        assert_eq!(shown, [(true, false), (false, true), (false, false)]);
+        assert_eq!(order(900, table("T@g", 9)).after(Some(overdue)), fresh);
     }
 
     #[test]

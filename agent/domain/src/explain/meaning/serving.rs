@@ -152,6 +152,10 @@ meanings! {
         "A NameServer does not list the broker under its name and id." => "某个 NameServer 上没有以这个名字和 id 注册的 broker。",
         "Clients that ask that NameServer get `No route info of this topic`." => "问那个 NameServer 的客户端会得到 `No route info of this topic`。",
         "Wait: it registers every 30 s. If it stays, read its logs/rocketmqlogs/broker.log." => "它每 30 秒注册一次；如果一直如此，查看它的 logs/rocketmqlogs/broker.log。";
+    "not-rewound":
+        "A master that lost the end of its log has refused for two minutes to move its consumers back." => "丢了日志末尾的主节点已经两分钟拒绝退回消费进度。",
+        "It takes sends again. A consumer that had read the lost messages skips as many new ones until it is moved back." => "它已恢复接收发送。读过丢失消息的消费者在被退回之前，会跳过同样多的新消息。",
+        "Remove the cause that `journalctl -u rocketmq-agent` names. The agent goes on trying, and the skipped messages are then delivered." => "排除 `journalctl -u rocketmq-agent` 指出的原因。agent 会继续尝试，之后被跳过的消息会得到投递。";
     "offsets-carried":
         "While a master was down, consumers continued on its slave. Before the master started, it took over their offsets from there." => "主节点停过一段时间，消费者在从节点上继续消费；启动之前，消费位点已从从节点取回。",
         "Otherwise the slave would have copied the master's older offsets, and consumers would have received messages again." => "否则从节点会把较旧的位点复制回去，消息会被重复消费。",

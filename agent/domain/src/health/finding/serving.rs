@@ -155,6 +155,11 @@ findings! {
         "wait: that takes seconds. If it stays, read `journalctl -u rocketmq-agent`"
         => "它还不接收消息：它的日志可能丢了末尾，读得更远的消费者要先退回",
         "请等待：只需几秒。如果一直如此，查看 `journalctl -u rocketmq-agent`";
+    NOT_REWOUND: "not-rewound",
+        "its log lost its end at offset {offset}, and the agent cannot move its consumers back: they may skip new messages",
+        "`journalctl -u rocketmq-agent` names the cause. The agent moves them back as soon as the broker lets it"
+        => "它的日志在偏移量 {offset} 处丢了末尾，而 agent 无法把消费者退回：它们可能跳过新消息",
+        "`journalctl -u rocketmq-agent` 会说明原因。broker 一旦允许，agent 就会把它们退回";
     MASTER_UNREACHABLE: "master-unreachable",
         "its master‹ {master}› does not answer: {why}", "‹check host {host}›"
         => "它的主节点‹ {master} ›没有回答：{why}", "‹查看主机 {host}›";
