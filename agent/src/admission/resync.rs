@@ -106,7 +106,8 @@ impl Resync {
         let tail = self.surplus.tail.clone();
         let Some(folder) = self.set_aside.as_ref().filter(|_| !tail.is_empty()) else { return Ok(None) };
         files::make_directory(folder, 0o750, None)?;
-        let file = folder.join(format!("{:020}-{:020}.messages", tail.start, tail.end));
+        // Two branches may have the same offsets.
+        let file = folder.join(format!("{:020}-{:020}-{}.messages", tail.start, tail.end, clock::now().0));
         self.log.copy_out(vec![tail], file.clone()).await?;
         Ok(Some(file))
     }
