@@ -33,17 +33,22 @@ pub fn a_cluster_of_de5c657e_is_upgraded_under_load_and_no_broker_restarts(lab: 
     lab.until_reason("vm2", GROUPS[1], "tail-set-aside");
     says_that_its_brokers_are_exposed(lab);
     never_switches_a_master(lab, &mut clients);
+    lab.host("vm2").ok(&["rocketmq-agent", "restart", GROUPS[1], "--wait"]);
+    let restarted = poll(LONG, "the restarted slave is ready", || match lab.instance("vm2", GROUPS[1])? {
+        it if it.is_ready() => Ok(it),
+        it => Err(format!("{:?}", it.reasons)),
+    });
+    assert!(!restarted.restart_pending && restarted.warnings.iter().all(|it| it.id != "flush-exposed"));
     clients.all_is_delivered(lab);
     all_logs_agree(lab);
 }
 
-/// The warning asks for the restart. With `restart_pending`, an automatic roll-out would restart them for the upgrade.
 fn says_that_its_brokers_are_exposed(lab: &Lab) {
     for (host, group) in MEMBERS {
         poll(LONG, &format!("{group} of {host} is exposed until its restart"), || {
             let it = lab.instance(host, group)?;
             let warns = it.warnings.iter().any(|warning| warning.id == "flush-exposed");
-            if warns { Ok(()) } else { Err(format!("{:?}", it.warnings)) }
+            if warns && it.restart_pending { Ok(()) } else { Err(format!("{:?}", it.warnings)) }
         });
     }
 }

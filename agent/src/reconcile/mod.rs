@@ -295,7 +295,8 @@ impl<S: Supervisor> Reconciler<S> {
                 report.warnings.extend(alone::warning(&instance.launch));
                 fences.tell(instance, &mut report);
                 members::tell(&self.admission, &self.channels.agreement.borrow(), instance, &mut report);
-                report.restart_pending = plan.restart_pending.contains(name);
+                report.restart_pending = plan.restart_pending.contains(name)
+                    || rollout::awaits_operator(&report, goal.cluster.topology.restart);
                 report.rollout = turns.turns.get(name).cloned();
                 rollout::forgive(&mut report);
                 let time = (clock::now(), clock::in_words);

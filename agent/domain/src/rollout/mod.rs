@@ -19,9 +19,10 @@ pub use record::{Act, Facts, Record, StepResult};
 pub use step::{resumed, step};
 
 use crate::{
+    cluster_file::choices::Restart,
     desired::Desired,
     health::{
-        finding::{ADDRESS_LOST, CONFIG_DIFFERS, NAMESRV_NOT_TOLD},
+        finding::{ADDRESS_LOST, CONFIG_DIFFERS, FLUSH_EXPOSED, NAMESRV_NOT_TOLD},
         report::{InstanceReport, State},
         turn::{Hold, Phase, Turn, Verb},
     },
@@ -61,6 +62,12 @@ pub struct Turns {
     pub stop: BTreeMap<InstanceName, Stop>,
     /// Instances that may start again at once, although an operator stopped them or they failed too often.
     pub start: BTreeSet<InstanceName>,
+}
+
+/// Returns whether a broker of an earlier agent needs a restart that only an operator can order. With `auto`, a pending
+/// restart would stop it because the agent was upgraded, so its warning alone asks for the restart.
+pub fn awaits_operator(report: &InstanceReport, restart: Restart) -> bool {
+    restart == Restart::Manual && report.warnings.iter().any(|it| FLUSH_EXPOSED.is(it))
 }
 
 /// Removes reasons that only the pending restart can cure, because they must not block that restart.
