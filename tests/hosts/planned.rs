@@ -10,12 +10,15 @@ use crate::{
 
 pub fn a_switchover_and_a_rebalance_fail_only_ordered_sends(lab: &mut Lab) {
     let mut clients = Workload::start(lab, "planned");
+    // Nobody tells it of a refusal, so its messages would be missing at the end.
+    clients.tell("one-way");
     for (command, masters) in [(&["group", "switchover", "broker-b"][..], "vm1"), (&["cluster", "rebalance"], "vm2")] {
         lab.vm("vm1").ok(&[&["rocketmq-agent"], command, &["--yes"]].concat());
         lab.until_ready();
         assert_eq!(["broker-a", "broker-b"].map(|group| lab.master_of(group)), ["vm1", masters]);
         clients.until_acknowledged_by("broker-b", 200);
     }
+    assert!(clients.acknowledged_by("unknown") > 200);
     let mut verdict = clients.all_is_delivered(lab);
     verdict.failed.remove("ordered");
     assert!(verdict.failed.is_empty(), "{:?}", verdict.failed);

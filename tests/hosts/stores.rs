@@ -77,6 +77,20 @@ pub fn diverged_survives_restarts_of_both_agents_and_a_longer_log(lab: &mut Lab)
     all_logs_agree(lab);
 }
 
+/// Status uses another port than the comparison, so nothing else would show that the logs may differ.
+pub fn logs_that_cannot_be_compared_for_minutes_are_a_warning(lab: &mut Lab) {
+    let warns = |lab: &Lab| {
+        assert!(acknowledges(lab, "vm1", GROUP, "not compared"));
+        lab.instance("vm1", GROUP).map(|it| it.warnings.iter().any(|warning| warning.id == "logs-not-compared"))
+    };
+    drop(Workload::start(lab, "compared"));
+    lab.host("vm2").drops_what_comes_to(Some(9878));
+    until(2 * LONG, "the master warns", || warns(lab) == Ok(true));
+    lab.host("vm2").drops_what_comes_to(None);
+    until(LONG, "the warning ends", || warns(lab) == Ok(false));
+    lab.until_ready();
+}
+
 /// RocksDB creates its files for the queues at the start, and the commit log comes with the first message.
 pub fn a_rocksdb_broker_without_messages_restarts(lab: &mut Lab) {
     assert_eq!(lab.instance("vm1", GROUP).unwrap().max_offset, Some(0));

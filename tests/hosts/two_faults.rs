@@ -66,6 +66,7 @@ pub fn of_members() -> Vec<Suite<Lab>> {
             stores::a_store_from_an_older_copy_does_not_start_as_master_while_the_slave_is_off
         ),
         suite!("diverged", readme(), stores::diverged_survives_restarts_of_both_agents_and_a_longer_log),
+        suite!("not-compared", readme(), stores::logs_that_cannot_be_compared_for_minutes_are_a_warning),
         suite!(
             "rocksdb",
             readme().with_key(stores::ROCKSDB),

@@ -17,6 +17,7 @@
 // Commands come on stdin, and the program ends when stdin closes:
 //   create                 creates the topics Mixed and Ordered
 //   pause, resume          the senders; pause ends when every send has its result
+//   one-way                adds a one-way sender. Its sends count as OK, from the group "unknown"
 //   stop, start            the consumer
 //   audit                  reads all queues of the masters, and writes a line TOPIC BODY for each message to LOG.stored
 
@@ -92,6 +93,7 @@ public final class Workload {
             case "create": createTopics(); break;
             case "pause": pause(); break;
             case "resume": paused = false; break;
+            case "one-way": sender("oneway", 20); break;
             case "start": startConsumer(); break;
             case "stop": consumer.shutdown(); break;
             case "audit": audit(); break;
@@ -151,6 +153,9 @@ public final class Workload {
         try {
             if (kind.equals("async")) {
                 producer.send(message, outcome);
+            } else if (kind.equals("oneway")) {
+                producer.sendOneway(message);
+                outcome.end("OK " + body + " unknown");
             } else if (kind.equals("ordered")) {
                 outcome.onSuccess(producer.send(message, (queues, sent, key) -> queues.get(number % queues.size()), number));
             } else {
