@@ -26,13 +26,24 @@ impl Disk {
     /// Creates and mounts an empty disk.
     pub fn new(folder: &Path, in_host: &Path) -> Self {
         let disk = Self { image: folder.join("disk"), mounted: folder.join("data"), in_host: in_host.to_owned() };
-        File::create(&disk.image).unwrap().set_len(BYTES).unwrap();
-        run("mkfs.ext4", &["-q", "-m", "0", &shown(&disk.image)]);
         for place in [&disk.mounted, &disk.in_host] {
             fs::create_dir_all(place).unwrap();
         }
-        disk.mount();
+        disk.format(BYTES);
         disk
+    }
+
+    fn format(&self, bytes: u64) {
+        File::create_new(&self.image).unwrap().set_len(bytes).unwrap();
+        run("mkfs.ext4", &["-q", "-m", "0", &shown(&self.image)]);
+        self.mount();
+    }
+
+    /// Replaces an unused disk with an empty one of this size.
+    pub fn replace(&self, bytes: u64) {
+        [&self.in_host, &self.mounted].iter().for_each(|place| run("umount", &[&shown(place)]));
+        fs::remove_file(&self.image).unwrap();
+        self.format(bytes);
     }
 
     fn mount(&self) {

@@ -21,6 +21,12 @@ const BY_HAND: &str = "10.77.0.1:9976";
 /// The number of senders, and the size of a body in bytes.
 const LOADS: [(u32, u32); 4] = [(1, 1 << 10), (64, 1 << 10), (1, 64 << 10), (64, 64 << 10)];
 
+/// All rounds together write 11 GiB to each disk.
+pub fn lab(readme: Lab) -> Lab {
+    readme.vms.iter().for_each(|vm| vm.disk.replace(20 << 30));
+    readme.with_optimised_brokers()
+}
+
 /// Starts a copy of an instance with the same JVM options, other ports, and its own folder on the same disk.
 fn start_by_hand(vm: &Vm, instance: &str, file: &str, keys: &str) {
     let (own, copy) = (format!("/{DATA}/{instance}"), format!("/{DATA}/hand-{instance}"));
@@ -63,6 +69,8 @@ impl Meter {
 
     /// Returns sends a second, their p99 in milliseconds, and the number of failed sends.
     fn round(&mut self, namesrvs: &str, (senders, size): (u32, u32)) -> [f64; 3] {
+        // Otherwise this round would pay for the writes that ASYNC_FLUSH has put off in the last one.
+        rustix::fs::sync();
         writeln!(self.0.stdin.as_ref().unwrap(), "{namesrvs} {senders} {size}").unwrap();
         let figures = |line: String| line.split(' ').map(|it| it.parse().ok()).collect::<Option<Vec<f64>>>();
         self.1.by_ref().map(Result::unwrap).find_map(figures).unwrap().try_into().unwrap()
@@ -86,7 +94,6 @@ impl Meter {
     }
 }
 
-/// All rounds together write at most 4 GiB to each disk, which has 6.
 pub fn sends_beside_brokers_started_by_hand(lab: &mut Lab) {
     [TOPIC, crate::workload::TOPIC].iter().for_each(|topic| lab.create_topic(topic));
     start_group_by_hand(lab);

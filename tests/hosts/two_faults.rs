@@ -102,5 +102,5 @@ pub fn soak() -> Vec<Suite<Lab>> {
 
 /// The suite that measures sends, for `make bench`.
 pub fn bench() -> Suite<Lab> {
-    suite!("sends", readme().with_optimised_brokers(), sends::sends_beside_brokers_started_by_hand)
+    suite!("sends", sends::lab(readme()), sends::sends_beside_brokers_started_by_hand)
 }

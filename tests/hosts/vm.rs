@@ -31,7 +31,7 @@ pub struct Vm {
     pub name: &'static str,
     pub address: Ipv4Addr,
     folder: PathBuf,
-    disk: Disk,
+    pub disk: Disk,
     nspawn: Option<Child>,
 }
 

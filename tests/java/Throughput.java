@@ -1,7 +1,7 @@
 // Measures synchronous sends to broker-a with the official client. It compiles against lib of 4.7.0 to 5.5.0.
 //
 // Each line on stdin is a round: NAMESRVS SENDERS BYTES. The senders share a producer and send to the topic Measured,
-// for 3 s or until they have sent 96 MiB. The answer is a line: SENDS_A_SECOND P99_MILLISECONDS FAILED.
+// for 3 s or until they have sent 384 MiB. The answer is a line: SENDS_A_SECOND P99_MILLISECONDS FAILED.
 
 import java.util.ArrayList;
 import java.util.Collections;
@@ -41,7 +41,7 @@ public final class Throughput {
         byte[] body = new byte[size];
         ThreadLocalRandom.current().nextBytes(body);
         var times = Collections.synchronizedList(new ArrayList<Long>());
-        var left = new AtomicLong((96 << 20) / size);
+        var left = new AtomicLong((384 << 20) / size);
         var failed = new AtomicLong();
         var threads = new ArrayList<Thread>();
         long began = System.nanoTime();
