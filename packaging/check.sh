@@ -46,6 +46,8 @@ rpm -qp --scripts "$rpm" | sed 's/^\(post\|pre\)[a-z]* scriptlet .*/# &/' | tee 
 sh -n "$scratch/scripts"
 same "the formats differ" "$(dpkg-deb --fsys-tarfile "$deb" | tar -t | grep -E '/(bin|systemd|sysusers.d|tmpfiles.d|sysctl.d)/.*[^/]$' | sort)" \
     "$(rpm -qpl "$rpm" | sed 's/^/./' | grep -E '/(bin|systemd|sysusers.d|tmpfiles.d|sysctl.d)/' | sort)"
+same "the manuals differ" "$(dpkg-deb --fsys-tarfile "$deb" | tar -t | grep -E '/docs/.*\.(md|png)$' | sort)" \
+    "$(rpm -qpl "$rpm" | sed 's/^/./' | grep -E '/docs/.*\.(md|png)$' | sort)"
 
 say "rpm: install, edit, upgrade, erase"
 # Without the scripts, which want a system; `cluster.toml` is edited, and stays.

@@ -83,7 +83,7 @@ const SECTIONS: [(&str, &[(&str, &str)]); 3] = [
                 "/var/lib/rocketmq",
                 "RocketMQ's releases, and one folder an instance, unless the cluster file says other.",
             ),
-            ("/usr/share/doc/rocketmq-agent/docs/cluster-file.md", "Every key of the cluster file."),
+            ("/usr/share/doc/rocketmq-agent/docs/reference/cluster-file.md", "Every key of the cluster file."),
         ],
     ),
     (

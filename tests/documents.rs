@@ -3,6 +3,8 @@
 
 #[path = "documents/pages.rs"]
 mod pages;
+#[path = "documents/paths.rs"]
+mod paths;
 
 use clap::CommandFactory;
 use rocketmq_agent::{doctor::CHECKS, host::journal::message_id};
@@ -57,10 +59,10 @@ fn reference() -> String {
     text
 }
 
-/// Asserts that a generated page is up to date.
+/// Asserts that a generated page of `docs/reference` is up to date.
 #[track_caller]
 fn is_page(name: &str, text: &str) {
-    let path = root().join("docs").join(name);
+    let path = root().join("docs/reference").join(name);
     if std::env::var_os("UPDATE_EXPECTED").is_some() {
         fs::write(&path, text).unwrap();
     }
@@ -255,7 +257,7 @@ fn wrapped(text: &str) -> String {
 #[test]
 fn the_journal_explains_every_finding() {
     let text = catalog();
-    is_page("../packaging/catalog/rocketmq-agent.catalog", &text);
+    is_page("../../packaging/catalog/rocketmq-agent.catalog", &text);
     assert!(!text.contains('@'), "journalctl would look for a field between two of them");
 }
 
@@ -322,7 +324,7 @@ fn texts(folder: &Path, ends: &[&str]) -> String {
 
 #[test]
 fn each_of_the_forty_pains_is_met_where_the_table_says() {
-    let page = fs::read_to_string(root().join("docs/pains.md")).unwrap();
+    let page = fs::read_to_string(root().join("docs/internals/pains.md")).unwrap();
     let rows: Vec<&str> = page.lines().filter(|line| line.starts_with("| ")).skip(1).collect();
     let numbers: Vec<String> = rows.iter().map(|row| row.split('|').nth(1).unwrap().trim().to_owned()).collect();
     assert_eq!(numbers, (1..=40).map(|number| number.to_string()).collect::<Vec<_>>());
@@ -330,7 +332,7 @@ fn each_of_the_forty_pains_is_met_where_the_table_says() {
     let unit = texts(&root().join("agent/domain/src/desired/unit"), &["mod.rs"]);
     let rendered = texts(&root().join("tests/fixtures/rendered/2m-2s-sync"), &[".conf", ".command"]);
     for row in rows {
-        assert!(["`", "*Open*", "*not ours*"].iter().any(|word| row.contains(word)), "nothing is said: {row}");
+        assert!(["`", "*not ours*"].iter().any(|word| row.contains(word)), "nothing is said: {row}");
         let names = row.split('`').skip(1).step_by(2).filter_map(|word| word.split_once(':'));
         for (kind, name) in names {
             let is_there = match kind {

@@ -8,7 +8,7 @@ use rocketmq_agent::{
     host::accounts,
 };
 use std::{
-    collections::BTreeMap,
+    collections::{BTreeMap, BTreeSet},
     fs,
     path::{Path, PathBuf},
     process::Command,
@@ -134,12 +134,61 @@ fn no_asset_is_missing_in_the_tree() {
         if source.starts_with("target/") {
             continue;
         }
-        match source.split_once("/*") {
-            Some((folder, ending)) => {
-                let mut entries = fs::read_dir(root().join(folder)).unwrap();
-                assert!(entries.any(|entry| entry.unwrap().path().to_string_lossy().ends_with(ending)), "{source}");
+        assert!(!files_of(source).is_empty(), "{source}");
+    }
+}
+
+/// Returns the files that the source of an asset names. It is a file, `FOLDER/*ENDING` or `FOLDER/[a-z]*ENDING`.
+fn files_of(source: &str) -> Vec<PathBuf> {
+    let Some((before, ending)) = source.split_once('*') else {
+        let path = root().join(source);
+        return if path.is_file() { vec![path] } else { Vec::new() };
+    };
+    let (folder, first) = before.rsplit_once('/').unwrap();
+    let fits = |path: &PathBuf| {
+        let name = path.file_name().unwrap().to_str().unwrap();
+        name.ends_with(ending) && (first.is_empty() || name.starts_with(|c: char| c.is_ascii_lowercase()))
+    };
+    fs::read_dir(root().join(folder)).unwrap().map(|entry| entry.unwrap().path()).filter(fits).collect()
+}
+
+/// Returns the files of `docs` that the packages have, and checks that each keeps its path.
+fn shipped_manual() -> BTreeSet<PathBuf> {
+    let mut files = BTreeSet::new();
+    for (dest, source) in deb().into_iter().filter(|(_, source)| source.starts_with("docs/")) {
+        assert_eq!(dest, format!("usr/share/doc/rocketmq-agent/{source}"));
+        files.extend(files_of(&source).into_iter().map(|path| path.canonicalize().unwrap()));
+    }
+    files
+}
+
+#[test]
+fn the_packages_have_all_pages_for_users_and_no_others() {
+    let left_out = ["internals", "decisions", "SUMMARY.md", "book.toml"];
+    let mut for_users = BTreeSet::new();
+    let mut folders = vec![root().join("docs").canonicalize().unwrap()];
+    while let Some(folder) = folders.pop() {
+        let paths = fs::read_dir(folder).unwrap().map(|entry| entry.unwrap().path());
+        for path in paths.filter(|path| !left_out.iter().any(|name| path.ends_with(name))) {
+            if path.is_dir() {
+                folders.push(path);
+            } else {
+                for_users.insert(path);
             }
-            None => assert!(root().join(source).is_file(), "{source}"),
+        }
+    }
+    assert_eq!(shipped_manual(), for_users);
+}
+
+#[test]
+fn shipped_pages_link_only_to_shipped_files() {
+    let shipped = shipped_manual();
+    for page in shipped.iter().filter(|path| path.extension().is_some_and(|it| it == "md")) {
+        let text = fs::read_to_string(page).unwrap();
+        let links = text.split("](").skip(1).filter_map(|rest| rest.split([')', '#']).next());
+        for link in links.filter(|link| !link.is_empty() && !link.contains("://")) {
+            let target = page.parent().unwrap().join(link).canonicalize();
+            assert!(target.is_ok_and(|path| shipped.contains(&path)), "{}: {link}", page.display());
         }
     }
 }

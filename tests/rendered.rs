@@ -196,8 +196,11 @@ fn the_samples_answer_agent_checks_where_nothing_else_listens_by_default() {
         text.match_indices(before).map(|(at, _)| digits(&text[at + before.len()..])).collect()
     };
     let places = [("conf/agent.toml", "agent_check = \"0.0.0.0:"), ("conf/haproxy.cfg", "agent-port ")];
-    let more =
-        [("conf/haproxy.cfg", places[0].1), ("docs/monitoring.md", places[0].1), ("docs/monitoring.md", places[1].1)];
+    let more = [
+        ("conf/haproxy.cfg", places[0].1),
+        ("docs/operate/monitor.md", places[0].1),
+        ("docs/operate/monitor.md", places[1].1),
+    ];
     let ports = places.into_iter().chain(more).map(|(path, before)| named(read(path), before));
     assert_eq!(ports.collect::<BTreeSet<_>>(), [[9880].into()].into());
     for path in examples() {

@@ -102,7 +102,7 @@ fn each_was_seen_on_a_real_broker() {
 
 #[test]
 fn the_page_says_what_both_say() {
-    let path = root().join("docs/wrong-configs.md");
+    let path = root().join("docs/reference/wrong-configs.md");
     if std::env::var_os("UPDATE_EXPECTED").is_some() {
         fs::write(&path, page()).unwrap();
     }

@@ -1,4 +1,4 @@
-# Recording rules and alerts for clusters that rocketmq-agent runs. docs/monitoring.md says how to load them.
+# Recording rules and alerts for clusters that rocketmq-agent runs. docs/operate/monitor.md says how to load them.
 #
 # critical: clients fail, or messages may be lost. Wake somebody.
 # warning: redundancy or room is missing. Look at it today.

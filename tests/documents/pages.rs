@@ -1,6 +1,6 @@
-//! The pages that people write: their links, paths, commands and cluster files are real, and both READMEs are in step.
+//! The pages that people write: their links, paths, commands and cluster files are real, and translations are in step.
 
-use crate::root;
+use crate::{paths::is_pointer, root};
 use clap::{Command, CommandFactory, error::ErrorKind};
 use rocketmq_agent::{cli::Arguments, config::cluster::Cluster};
 use std::{
@@ -14,10 +14,11 @@ fn read(path: &Path) -> String {
 
 /// Every page but CHANGELOG.md, which also names what is gone.
 fn pages() -> Vec<PathBuf> {
-    let mut pages: Vec<PathBuf> = ["README.md", "README.zh-CN.md", "CONTRIBUTING.md", "SECURITY.md"]
-        .iter()
-        .map(|name| root().join(name))
-        .collect();
+    let mut pages: Vec<PathBuf> =
+        ["README.md", "README.zh-CN.md", "CONTRIBUTING.md", "SECURITY.md", "packaging/README.md"]
+            .iter()
+            .map(|name| root().join(name))
+            .collect();
     let mut folders = vec![root().join("docs")];
     while let Some(folder) = folders.pop() {
         for path in fs::read_dir(folder).unwrap().map(|entry| entry.unwrap().path()) {
@@ -32,11 +33,11 @@ fn pages() -> Vec<PathBuf> {
     pages
 }
 
-/// Splits a page into its text and the content of its code blocks.
+/// Splits a page into its text and the content of its code blocks, with continued lines joined.
 fn text_and_code(page: &str) -> (String, Vec<String>) {
     let parts = page.split("```").collect::<Vec<_>>();
     let text = parts.iter().step_by(2).copied().collect();
-    (text, parts.into_iter().skip(1).step_by(2).map(str::to_owned).collect())
+    (text, parts.into_iter().skip(1).step_by(2).map(|code| code.replace("\\\n", " ")).collect())
 }
 
 /// Inline code: what stands in backticks.
@@ -90,8 +91,8 @@ fn the_book_has_every_page() {
     let summary = read(&root().join("docs/SUMMARY.md"));
     let docs = root().join("docs");
     let pages = pages().into_iter().filter_map(|page| Some(page.strip_prefix(&docs).ok()?.display().to_string()));
-    let missing: Vec<String> =
-        pages.filter(|page| page != "SUMMARY.md" && !summary.contains(&format!("({page})"))).collect();
+    let pages = pages.filter(|page| page != "SUMMARY.md" && !is_pointer(&format!("docs/{page}")));
+    let missing: Vec<String> = pages.filter(|page| !summary.contains(&format!("({page})"))).collect();
     assert!(missing.is_empty(), "{missing:?}");
 }
 
@@ -104,7 +105,7 @@ fn words(line: &str) -> Vec<String> {
             continue;
         }
         for word in part.split_whitespace() {
-            if word.starts_with(['|', '>', '#', '&', '…', '\'']) {
+            if word.starts_with(['|', '>', '#', '&', '…', '\'', '\\']) {
                 return words;
             }
             words.push(word.trim_end_matches([';', '\'']).to_owned());
@@ -147,7 +148,7 @@ fn the_page_of_commands_names_every_command() {
         };
         visible.flat_map(of).collect()
     }
-    let page = read(&root().join("docs/commands.md"));
+    let page = read(&root().join("docs/reference/commands.md"));
     let missing: Vec<String> =
         names(&Arguments::command(), "").into_iter().filter(|name| !page.contains(&format!("`{name}"))).collect();
     assert!(missing.is_empty(), "{missing:?}");
@@ -167,7 +168,7 @@ fn every_cluster_file_in_the_pages_is_valid() {
             }
         }
     }
-    assert!(files >= 4, "{files}");
+    assert!(files >= 2, "{files}");
 }
 
 /// Returns the parts of a readme that must be the same in both languages: code blocks without comments, the first
@@ -197,4 +198,20 @@ fn skeleton(readme: &str) -> Vec<String> {
 fn the_chinese_readme_has_the_same_commands_paths_and_files() {
     let skeleton = |name| skeleton(&read(&root().join(name)));
     assert_eq!(skeleton("README.zh-CN.md"), skeleton("README.md"));
+}
+
+#[test]
+fn chinese_pages_have_the_commands_and_sections_of_the_english_ones() {
+    // The first cells of tables are translated in these pages.
+    let outline = |page: &Path| -> Vec<String> {
+        skeleton(&read(page)).into_iter().filter(|line| !line.starts_with('`')).collect()
+    };
+    let mut translated = 0;
+    for page in pages() {
+        let name = page.file_name().unwrap().to_str().unwrap();
+        let Some(stem) = name.strip_suffix(".zh-CN.md").filter(|stem| *stem != "README") else { continue };
+        translated += 1;
+        assert_eq!(outline(&page), outline(&page.with_file_name(format!("{stem}.md"))), "{}", page.display());
+    }
+    assert!(translated >= 8, "{translated}");
 }

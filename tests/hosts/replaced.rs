@@ -33,7 +33,7 @@ pub fn no_message_is_hidden_when_a_lost_host_is_replaced(lab: &mut Lab) {
         ["rocketmq-agent", "host", "replace", "vm2", "vm3", "--address", "10.77.0.3", "--yes", "--accept-loss"];
     let said = lab.vm("vm1").ok(&replace);
     assert!(said.contains("broker-b: vm1 is its master"), "{said}");
-    // Follow docs/replace-a-host.md: the new host gets the files of another one.
+    // Follow docs/operate/replace.md: the new host gets the files of another one.
     let (file, secret, release) = (lab.vm("vm1").read(FILE), lab.vm("vm1").read(SECRET), zip(lab.version));
     assert_eq!(file, edited);
     let vm3 = lab.another("vm3");
@@ -85,7 +85,7 @@ pub fn a_replaced_host_that_returns_starts_no_second_master(lab: &mut Lab) {
     assert_eq!(lab.master_of("broker-b"), "vm1");
 }
 
-/// The undo procedure in docs/replace-a-host.md: the replaced host returns with its old stores.
+/// The undo procedure in docs/operate/replace.md: the replaced host returns with its old stores.
 pub fn a_running_host_hands_its_place_to_an_earlier_one_and_no_message_is_lost(lab: &mut Lab) {
     lab.vm("vm2").boot();
     let sender = Sender::start_with_defaults(lab, "Kept", "handed-over", 200);

@@ -259,8 +259,9 @@ async fn a_figure_that_json_cannot_express_is_left_out() {
 async fn the_page_of_metrics_has_every_metric() {
     let agent = Agent::start(Some(healthy("vm1"))).await;
     let metrics = agent.get("/metrics").await.body;
-    let mut text = "# Metrics\n\n`/metrics` of every agent. [Monitoring](monitoring.md) says how to use them. This page is generated from \
-                    the code\n(`cargo test --test http`).\n\n| metric | type | meaning |\n|---|---|---|\n"
+    let mut text = "# Metrics\n\n`/metrics` of every agent. [Monitoring](../operate/monitor.md) says how to use them. \
+                    This page is generated from the code\n(`cargo test --test http`).\n\n\
+                    | metric | type | meaning |\n|---|---|---|\n"
         .to_owned();
     let kinds: Vec<(&str, &str)> =
         metrics.lines().filter_map(|line| line.strip_prefix("# TYPE ")?.split_once(' ')).collect();
@@ -268,7 +269,7 @@ async fn the_page_of_metrics_has_every_metric() {
         let kind = kinds.iter().find(|(of, _)| *of == name).map_or("", |(_, kind)| kind);
         text += &format!("| `{name}` | {kind} | {help} |\n");
     }
-    let page = std::path::Path::new(env!("CARGO_MANIFEST_DIR")).join("docs/metrics.md");
+    let page = std::path::Path::new(env!("CARGO_MANIFEST_DIR")).join("docs/reference/metrics.md");
     if std::env::var_os("UPDATE_EXPECTED").is_some() {
         std::fs::write(&page, &text).unwrap();
     }

@@ -135,16 +135,16 @@ fn flush_in_words(configs: &[BTreeMap<String, String>]) -> Option<Text> {
     if configs.iter().any(never_waits) {
         return Some(text!(
             "brokers never wait for their disk (ASYNC_FLUSH, by flushDiskType or transientStorePoolEnable in this file): \
-             one power loss loses the newest messages that a master acknowledged alone (docs/power-loss.md)",
+             one power loss loses the newest messages that a master acknowledged alone (docs/concepts/guarantees.md)",
             "broker 从不等待磁盘（ASYNC_FLUSH，由这个文件中的 flushDiskType 或 transientStorePoolEnable 决定）：\
-             一次断电就会丢失主节点独自确认的最新消息（见 docs/power-loss.md）"
+             一次断电就会丢失主节点独自确认的最新消息（见 docs/concepts/guarantees.md）"
         ));
     }
     configs.iter().any(flush::is_left_open).then(|| {
         text!(
             "an acknowledged message is on two hosts or on one disk; only a power loss of both at the same instant \
-             loses the newest ones (docs/power-loss.md)",
-            "已确认的消息在两台主机上，或在一块磁盘上；只有两台同时断电才会丢失最新的消息（见 docs/power-loss.md）"
+             loses the newest ones (docs/concepts/guarantees.md)",
+            "已确认的消息在两台主机上，或在一块磁盘上；只有两台同时断电才会丢失最新的消息（见 docs/concepts/guarantees.md）"
         )
     })
 }

@@ -185,8 +185,8 @@ fn nothing_of(report: &ClusterReport, name: &str) -> Text {
     let near = if near.is_empty() { text!(".", "。") } else { text!("; {near}", "；{near}") };
     let instances = instances.into_iter().collect::<Vec<_>>().join(", ");
     text!(
-        "there is no instance or id \"{name}\"{near} Instances: {instances}. Ids: docs/reasons.md",
-        "没有实例或标识 \"{name}\"{near}实例有 {instances}；标识见 docs/reasons.zh-CN.md"
+        "there is no instance or id \"{name}\"{near} Instances: {instances}. Ids: docs/reference/reasons.md",
+        "没有实例或标识 \"{name}\"{near}实例有 {instances}；标识见 docs/reference/reasons.zh-CN.md"
     )
 }
 

@@ -19,8 +19,8 @@ impl Notify {
         let receivers = notify::read(&settings.notify_file)?;
         if receivers.is_empty() {
             bail!(text!(
-                "{} names nobody; docs/notify.md shows how to add a webhook, mail or a program",
-                "{} 中没有接收者；怎样添加 webhook、邮件或程序见 docs/notify.md",
+                "{} names nobody; docs/operate/monitor.md shows how to add a webhook, mail or a program",
+                "{} 中没有接收者；怎样添加 webhook、邮件或程序见 docs/operate/monitor.md",
                 settings.notify_file.display()
             ));
         }

@@ -35,7 +35,7 @@ fn run(host: &Host) -> Vec<Finding> {
     vec![match Keys::Own(files).ends(&me, now) {
         Err(error) => Finding::fail(
             format!("{:#}", anyhow::Error::from(error)),
-            text!("see docs/config-sync.md", "见 docs/config-sync.md"),
+            text!("see docs/operate/config-sync.md", "见 docs/operate/config-sync.md"),
         ),
         Ok(made) => match made.validity {
             Some(validity) => match validity.remark(now) {

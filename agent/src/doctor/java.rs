@@ -9,8 +9,8 @@ pub(super) static CHECK: Check = Check {
     id: "java",
     what: Text::fixed("This host has a Java that can run the RocketMQ release.", "有一个能运行所要版本的 Java。"),
     why: Text::fixed(
-        "No release runs on a Java older than 8. docs/java.md lists the tested combinations.",
-        "任何版本都不能在低于 Java 8 的 Java 上运行；哪个版本在哪个 Java 上试过，见 docs/java.md。",
+        "No release runs on a Java older than 8. docs/reference/java.md lists the tested combinations.",
+        "任何版本都不能在低于 Java 8 的 Java 上运行；哪个版本在哪个 Java 上试过，见 docs/reference/java.md。",
     ),
     run,
     repair: None,

@@ -137,7 +137,10 @@ fn judge_certificate(path: &Path, account: Option<Account>) -> Finding {
             }
             (true, Some(_)) => Finding::warn(
                 text!("{shown} expires in {}", "{shown} 还有{}就到期", validity.left(now)),
-                text!("replace it and its key (docs/tls.md)", "按 docs/tls.md 所说，把新的证书和它的密钥放到那里"),
+                text!(
+                    "replace it and its key (docs/operate/secure.md)",
+                    "按 docs/operate/secure.md 所说，把新的证书和它的密钥放到那里"
+                ),
             ),
             _ => Finding::fail(
                 text!("{shown} has expired or is not valid yet", "{shown} 现在无效"),

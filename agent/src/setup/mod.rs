@@ -27,7 +27,7 @@ const SAMPLE: &str = include_str!(concat!(env!("CARGO_MANIFEST_DIR"), "/conf/clu
 /// Why this host cannot become a member.
 #[derive(Debug, thiserror::Error)]
 pub enum SetupError {
-    #[error("{}", text!("agent.toml has a section [sync], so the hosts share no secret. docs/config-sync.md says how a host joins there", "agent.toml 中有 [sync] 一节，所以各主机没有共同的密钥。那里怎样加入主机，见 docs/config-sync.md"))]
+    #[error("{}", text!("agent.toml has a section [sync], so the hosts share no secret. docs/operate/config-sync.md says how a host joins there", "agent.toml 中有 [sync] 一节，所以各主机没有共同的密钥。那里怎样加入主机，见 docs/operate/config-sync.md"))]
     NoSecret,
     #[error("{}", text!("{path} is not text", "{path} 不是文本", path = path.display()))]
     NoText { path: PathBuf },

@@ -39,9 +39,9 @@ findings! {
         => "它成为了它的组的主节点，从 {time} 起接收发送：领先于它的消费者要先退回", "";
     TAIL_SET_ASIDE: "tail-set-aside",
         "its commit log was cut at offset {offset} before the start, because the group's master does not have what followed ({size}, messages: {messages})",
-        "the cut messages are in {file}; docs/promote.md explains how to read them"
+        "the cut messages are in {file}; docs/recover/set-aside.md explains how to read them"
         => "启动之前，从偏移 {offset} 起的 {messages} 条消息（{size}）被截下：它的组的主节点没有它们",
-        "它们在 {file} 里；docs/promote.md 说明如何读取";
+        "它们在 {file} 里；docs/recover/set-aside.md 说明如何读取";
     WAITS_FOR_SLAVE: "waits-for-slave",
         "it was not shut down cleanly, and host {host} does not report what its slave has ({why}); it starts anyway {seconds} s after the first attempt",
         "start the agent on {host}, or `rocketmq-agent start {instance} --accept-loss`"

@@ -1,5 +1,5 @@
 //! Every key that a cluster file can have, with its type, its default and its meaning. The reader accepts only these
-//! keys, and `docs/cluster-file.md` is generated from this list, so the two cannot differ.
+//! keys, and `docs/reference/cluster-file.md` is generated from this list, so the two cannot differ.
 
 mod broker;
 mod group;
@@ -52,7 +52,12 @@ pub const ROOT: &[Key] = &[
     key("cluster", Kind::Section(CLUSTER), "", "The cluster as a whole."),
     key("rocketmq", Kind::Section(ROCKETMQ), "", "The RocketMQ release, and the Java that runs it."),
     key("agent", Kind::Section(AGENT), "", "Settings that all agents share."),
-    key("sync", Kind::Section(SYNC), "", "How the hosts agree on one version of this file: `docs/config-sync.md`."),
+    key(
+        "sync",
+        Kind::Section(SYNC),
+        "",
+        "How the hosts agree on one version of this file: `docs/operate/config-sync.md`.",
+    ),
     key("rollout", Kind::Section(ROLLOUT), "", "How running instances get a changed configuration."),
     key(
         "supervision",
@@ -105,7 +110,7 @@ pub const ROOT: &[Key] = &[
         "topic",
         Kind::Sections(TOPIC),
         "",
-        "One table for each topic that every master should have. The agents create what is missing, and never delete a topic: `docs/topics.md`.",
+        "One table for each topic that every master should have. The agents create what is missing, and never delete a topic: `docs/operate/topics.md`.",
     ),
     key(
         "consumer_group",
@@ -117,7 +122,7 @@ pub const ROOT: &[Key] = &[
         "user",
         Kind::Sections(USER),
         "",
-        "One table for each user that every broker should have, from 5.3.0 on and with `[acl]`. The agents create users and grant rights; they never delete a user or take a right away: `docs/acl.md`.",
+        "One table for each user that every broker should have, from 5.3.0 on and with `[acl]`. The agents create users and grant rights; they never delete a user or take a right away: `docs/operate/secure.md`.",
     ),
 ];
 
@@ -295,7 +300,7 @@ const CONTROLLER: &[Key] = &[
         "in_namesrv",
         Kind::Flag,
         "`false`",
-        "Run each controller inside the NameServer of its host (`enableControllerInNamesrv`), not as a separate instance. This saves one JVM per host, but a restart stops both. Without `hosts`, the first three hosts with a NameServer run one. Heap and Java options come from `[namesrv]`. The key cannot change while there is data: `docs/decisions/0046-controllers-inside-namesrvs.md`.",
+        "Run each controller inside the NameServer of its host (`enableControllerInNamesrv`), not as a separate instance. This saves one JVM per host, but a restart stops both. Without `hosts`, the first three hosts with a NameServer run one. Heap and Java options come from `[namesrv]`. The key cannot change while there is data: `docs/concepts/modes.md`.",
     ),
     key(
         "port",

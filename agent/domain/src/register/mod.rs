@@ -1,4 +1,4 @@
-//! The register: the one current document of a cluster, and how it changes (`docs/config-register.md`).
+//! The register: the one current document of a cluster, and how it changes (`docs/internals/register.md`).
 //!
 //! Each generation is decided once, by single-decree Paxos among the config hosts of its parent. This is a
 //! compare-and-swap on the parent's hash (CASPaxos, Rystsov 2018, with an explicit history). The register is a state

@@ -5,7 +5,7 @@
 //! all records ─Copies→ those that a later record replaces      one record ─fate→ Send | Keep | Skip ─→ Progress
 //! ```
 //!
-//! See `docs/decisions/0084-resend.md`.
+//! See `docs/decisions/0085-branches.md`.
 
 mod copies;
 pub mod finding;

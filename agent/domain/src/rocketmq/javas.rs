@@ -1,4 +1,4 @@
-//! Which Java runs which RocketMQ release, and with which options. `docs/java.md` is generated from this.
+//! Which Java runs which RocketMQ release, and with which options. `docs/reference/java.md` is generated from this.
 //!
 //! All of RocketMQ 4.5 to 5.5 is compiled for Java 8. Only two things keep a release from a newer Java. The agent does
 //! not use the first one, the start scripts. The second one is packages that Java closed in release 16;

@@ -1,4 +1,5 @@
-//! Tests that a key's documented default is the real one: `docs/cluster-file.md` is generated from the same table.
+//! Tests that a key's documented default is the real one: `docs/reference/cluster-file.md` is generated from the same
+//! table.
 
 use crate::{all_keys, file, written};
 use rocketmq_agent_domain::{

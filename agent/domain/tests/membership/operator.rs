@@ -17,7 +17,8 @@ pub fn step(world: &mut World, random: &mut fastrand::Rng) {
     let host = random.choice(&hosts).unwrap().clone();
     match random.u8(0..12) {
         0..=2 => {
-            // One host at a time: surviving the loss of both members at once needs SYNC_FLUSH (docs/power-loss.md).
+            // One host at a time: surviving the loss of both members at once needs SYNC_FLUSH
+            // (docs/concepts/guarantees.md).
             if world.is_quiet() && hosts.iter().all(|host| world.is_up(host)) {
                 world.lose_power(&host);
             }

@@ -59,8 +59,8 @@ impl Committed {
             return Ok(code);
         }
         say(text!(
-            "install the package on {host}; docs/grow-and-shrink.md has the next steps",
-            "在 {host} 上安装软件包；后续步骤见 docs/grow-and-shrink.md"
+            "install the package on {host}; docs/operate/scale.md has the next steps",
+            "在 {host} 上安装软件包；后续步骤见 docs/operate/scale.md"
         ))?;
         Ok(exit_code::code(exit_code::OK))
     }

@@ -9,7 +9,7 @@
 //! | `POST /secret` | the cluster's secret; from then on the token is used |
 //!
 //! Each request names the attempt that it belongs to (`?attempt=…`), so that a host whose answer was lost can ask again:
-//! `docs/decisions/0063-join.md`.
+//! `docs/decisions/0012-one-secret.md`.
 
 mod attempt;
 mod client;

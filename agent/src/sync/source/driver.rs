@@ -341,8 +341,8 @@ fn refusal(name: &str, verdict: Judgement, found: Mark, held: Option<Mark>) -> T
         _ => text!("that is not its successor", "它不是接在那之后的"),
     };
     text!(
-        "{name} has {found}{held}: {why}, so this host does not accept it (docs/config-sync.md)",
-        "{name} 中是 {found}{held}：{why}，所以这台主机不接受它（docs/config-sync.md）"
+        "{name} has {found}{held}: {why}, so this host does not accept it (docs/operate/config-sync.md)",
+        "{name} 中是 {found}{held}：{why}，所以这台主机不接受它（docs/operate/config-sync.md）"
     )
 }
 

@@ -54,7 +54,7 @@ pub(super) const BROKER: &[Key] = &[
         "acting",
         Kind::Flag,
         "`false`",
-        "The slave stands in for a lost master, in the modes `2m-2s-sync` and `2m-2s-async` (5.5.0 or newer). Consumers that read in order go on, and the NameServers drop a lost host after 10 s. The slave takes no new messages. Each host must have one address for clients and for the other hosts: `docs/modes.md`.",
+        "The slave stands in for a lost master, in the modes `2m-2s-sync` and `2m-2s-async` (5.5.0 or newer). Consumers that read in order go on, and the NameServers drop a lost host after 10 s. The slave takes no new messages. Each host must have one address for clients and for the other hosts: `docs/concepts/modes.md`.",
     ),
     HEAP,
     YOUNG,

@@ -23,7 +23,7 @@ meanings! {
     "master-empty":
         "The store of a master is empty, but its slave has messages." => "主节点的存储是空的，而它的从节点有消息。",
         "If the master started on it, it would hide them all and begin at offset 0." => "在这样的存储上启动，主节点会隐藏全部消息，并从偏移 0 开始。",
-        "Restore the store or mount its disk. If it is lost: `docs/promote.md`." => "把存储放回去或挂载它的磁盘。如果存储已经丢失：`docs/promote.md`。";
+        "Restore the store or mount its disk. If it is lost: `docs/operate/promote.md`." => "把存储放回去或挂载它的磁盘。如果存储已经丢失：`docs/operate/promote.md`。";
     "no-room-for-resync":
         "A slave must copy all messages of its master again, but its disk has no room for them." => "从节点要重新复制主节点的全部消息，而它的磁盘放不下。",
         "Until then the messages exist on one host only." => "在此之前，消息只在一台主机上。",
@@ -39,7 +39,7 @@ meanings! {
     "own-timeline":
         "A master started without an answer from its slave's host, and so began a timeline of its own." => "主节点在没有从节点主机回答的情况下启动，因此开始了自己的时间线。",
         "The slave may have acknowledged messages that the master lost. Consumers get them only after its return." => "从节点可能有主节点丢失的已确认消息。从节点回来之后，消费者才能收到它们。",
-        "Bring the slave's host back. The agents then deliver these messages again: `docs/power-loss.md`." => "让从节点的主机恢复。agent 随后会重新投递这些消息：`docs/power-loss.md`。";
+        "Bring the slave's host back. The agents then deliver these messages again: `docs/concepts/guarantees.md`." => "让从节点的主机恢复。agent 随后会重新投递这些消息：`docs/concepts/guarantees.md`。";
     "promoted":
         "A slave was promoted to master of its group. It accepts no sends for a minute." => "从节点成为了它的组的主节点。一分钟内它不接收发送。",
         "Consumers may have read messages that it never received. They move back to its end first; otherwise they would skip new messages." => "消费者可能读过它从未收到的消息。这些消费者要先回到它的末尾，否则会跳过新消息。",
@@ -71,7 +71,7 @@ meanings! {
     "store-set-aside":
         "A slave copies all messages of its master again. Its old store was moved to a folder." => "从节点正在重新复制主节点的全部消息。它以前的存储已移到一个目录里。",
         "That folder takes up disk space." => "那个目录占用磁盘空间。",
-        "Delete it when the slave is in sync: `docs/resync.md`." => "从节点同步之后删除它：`docs/resync.md`。";
+        "Delete it when the slave is in sync: `docs/operate/replace.md`." => "从节点同步之后删除它：`docs/operate/replace.md`。";
     "superseded":
         "A newer cluster file, which this host does not have yet, gives the group another master." => "更新的集群文件给了这个组另一个主节点，而这台主机还没有这个文件。",
         "Two masters would split the messages of the group between them." => "两个主节点会把组的消息分开。",
@@ -87,7 +87,7 @@ meanings! {
     "tail-set-aside":
         "This store had messages that the group's new master does not have. They were cut off and kept in a file." => "这个存储有组的新主节点没有的消息。它们已被截下，保存在一个文件里。",
         "Consumers no longer receive them from RocketMQ." => "消费者不会再从 RocketMQ 收到它们。",
-        "Read the file and send the missing messages again: `docs/promote.md`." => "读取该文件，重新发送缺少的消息：`docs/promote.md`。";
+        "Read the file and send the missing messages again: `docs/recover/set-aside.md`." => "读取该文件，重新发送缺少的消息：`docs/recover/set-aside.md`。";
     "waits-for-config-host":
         "A broker asks the other config host whether its place is still on this host." => "broker 在询问另一台配置主机，它在这里的位置是否还有效。",
         "Another host may have taken over while this one was down." => "它的主机可能在离开期间被接替了。",

@@ -47,7 +47,7 @@ meanings! {
     "foreign-conf":
         "The instance has a broker.conf that somebody wrote by hand, and it contradicts the cluster file." => "那里有一份人写的 broker.conf，与集群文件不一致。",
         "The agent does not overwrite it, and starts nothing until it is clear which one counts." => "在弄清以哪一份为准之前，不覆盖它，也不启动任何东西。",
-        "Copy its keys to [broker.config], or move it away. See docs/remove-and-adopt.md." => "把其中的键移到 [broker.config]，或者把它移走；见 docs/remove-and-adopt.md。";
+        "Copy its keys to [broker.config], or move it away. See docs/start/adopt.md." => "把其中的键移到 [broker.config]，或者把它移走；见 docs/start/adopt.md。";
     "foreign-store":
         "The store belongs to another broker." => "这个存储属于另一个 broker。",
         "A broker started on it would serve the other broker's messages under its own name." => "在它上面启动的 broker 会以自己的名字提供别人的消息。",
@@ -179,7 +179,7 @@ meanings! {
     "users-missing":
         "The dashboard requires a login, but the file with its users does not exist." => "dashboard 要求登录，但存放用户的文件不存在。",
         "It does not start, because it would use its built-in users, whose passwords are public." => "不会启动它：它会用自带的用户，而那些密码谁都知道。",
-        "Create that file with a line name=password,1 for each administrator. docs/cluster-file.md says where." => "写这个文件，每个管理员一行 name=password,1；放在哪里见 docs/cluster-file.md。";
+        "Create that file with a line name=password,1 for each administrator. docs/reference/cluster-file.md says where." => "写这个文件，每个管理员一行 name=password,1；放在哪里见 docs/reference/cluster-file.md。";
     "waits-for-master":
         "A proxy waits until a master is registered with a NameServer." => "proxy 等到某个 NameServer 有了主节点才启动。",
         "A proxy that finds no master ends at once." => "找不到主节点的 proxy 会立刻结束。",

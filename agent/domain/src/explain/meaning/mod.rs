@@ -1,6 +1,6 @@
 //! The meaning of each stable id: reasons and warnings of instances and hosts, what a roll-out waits for, and the rules
-//! of the cluster file. `explain`, the page `docs/reasons.md` and readers of metrics share these texts. Data only. A
-//! finding itself adds the names and numbers of the case.
+//! of the cluster file. `explain`, the page `docs/reference/reasons.md` and readers of metrics share these texts.
+//! Data only. A finding itself adds the names and numbers of the case.
 
 mod admission;
 mod host;

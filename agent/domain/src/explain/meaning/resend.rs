@@ -7,7 +7,7 @@ meanings! {
     "messages-kept":
         "Some messages of a set-aside file were not sent again, such as ordered ones or those of open transactions." => "放到一边的文件里有些消息没有重新发送，例如顺序消息或事务未结束的消息。",
         "They exist only in that file. Consumers may never have received them." => "它们只在那个文件里。消费者可能从未收到它们。",
-        "Print them with `rocketmq-agent messages FILE --kept`. `docs/set-aside.md` has the next step for each cause." => "用 `rocketmq-agent messages FILE --kept` 打印它们。`docs/set-aside.md` 给出每种原因的下一步。";
+        "Print them with `rocketmq-agent messages FILE --kept`. `docs/recover/set-aside.md` has the next step for each cause." => "用 `rocketmq-agent messages FILE --kept` 打印它们。`docs/recover/set-aside.md` 给出每种原因的下一步。";
     "messages-set-aside":
         "A file holds messages that the group does not have. An operator gave them up, or an older agent set them aside." => "一个文件里有这个组没有的消息。它们是运维人员放弃的，或是较早的 agent 放到一边的。",
         "Producers may have got SEND_OK for them, and consumers may never have received them." => "生产者可能已经收到 SEND_OK，而消费者可能从未收到它们。",

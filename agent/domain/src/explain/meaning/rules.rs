@@ -154,7 +154,7 @@ meanings! {
     "tls-not-spoken":
         "One kind of instance accepts TLS only (-Dtls.server.mode=enforcing), but an instance that connects to it uses plain text." => "一类实例只接受 TLS（-Dtls.server.mode=enforcing），而要访问它的另一类实例只用明文。",
         "Brokers would register nowhere, proxies would find no broker, and slaves would get no topics." => "broker 将注册不上，proxy 找不到任何实例，slave 拿不到主题。",
-        "Set -Dtls.enable=true for the connecting instances first. docs/tls.md has the steps." => "先给后者加上 -Dtls.enable=true。步骤见 docs/tls.md。";
+        "Set -Dtls.enable=true for the connecting instances first. docs/operate/secure.md has the steps." => "先给后者加上 -Dtls.enable=true。步骤见 docs/operate/secure.md。";
     "too-few-hosts":
         "The mode needs more hosts." => "这个模式需要更多主机。",
         "Both copies of a group would be on one machine, or the loss of one host would leave no majority." => "一个组的两份会在同一台机器上，或者少一台就没有多数了。",

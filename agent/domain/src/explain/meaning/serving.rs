@@ -51,7 +51,7 @@ meanings! {
     "diverged":
         "The commit logs of a master and its slave contain different messages at the same offset." => "主节点和从节点的 commit log 在两者的末尾之前就不同。",
         "Each has messages that the other lacks, although RocketMQ may call them in sync. Neither is ready." => "各自都有对方没有的消息，尽管 RocketMQ 可能说它们同步；两者都不就绪。",
-        "To keep the master's messages, run `rocketmq-agent resync INSTANCE` on the slave's host. See docs/power-loss.md." => "要以主节点的内容继续，在从节点的主机上运行 `rocketmq-agent resync INSTANCE`；见 docs/power-loss.md。";
+        "To keep the master's messages, run `rocketmq-agent resync INSTANCE` on the slave's host. See docs/concepts/guarantees.md." => "要以主节点的内容继续，在从节点的主机上运行 `rocketmq-agent resync INSTANCE`；见 docs/concepts/guarantees.md。";
     "drain-overdue":
         "A host is drained for longer than `host drain --for` announced." => "主机的维护时间超过了 `host drain --for` 所说的时间。",
         "Its masters accept no messages, and masters with a slave on it may acknowledge messages alone." => "它的主节点不接收消息；从节点在它上面的主节点可能独自确认消息。",
@@ -123,7 +123,7 @@ meanings! {
     "no-history":
         "A slave lacks the messages that its master stored before the slave was added." => "从节点没有它开始之前主节点存储的消息。",
         "A new slave starts at the master's last commit log file. Older messages exist only on the master." => "新的从节点从主节点最后一个 commit log 文件开始；更早的只在主节点上。",
-        "Wait until they expire, or copy all messages again: `docs/resync.md`." => "等保留时间过去，或者重新复制全部消息：`docs/resync.md`。";
+        "Wait until they expire, or copy all messages again: `docs/operate/replace.md`." => "等保留时间过去，或者重新复制全部消息：`docs/operate/replace.md`。";
     "no-leader":
         "The controllers have no leader." => "没有 controller 是领导者。",
         "No master can be elected. Running masters keep serving." => "不能选出主节点；正在服务的继续服务。",
@@ -187,7 +187,7 @@ meanings! {
     "replication-gap":
         "The slave's log ends before the master's begins." => "从节点的日志在主节点的日志开始之前就结束了。",
         "The master has deleted the messages between, so the slave never catches up." => "中间的部分在主节点上已删除：从节点永远赶不上。",
-        "Run `rocketmq-agent resync INSTANCE` on the slave's host to copy all messages again. See `docs/resync.md`." => "在从节点的主机上运行 `rocketmq-agent resync INSTANCE`，重新复制全部消息；见 `docs/resync.md`。";
+        "Run `rocketmq-agent resync INSTANCE` on the slave's host to copy all messages again. See `docs/operate/replace.md`." => "在从节点的主机上运行 `rocketmq-agent resync INSTANCE`，重新复制全部消息；见 `docs/operate/replace.md`。";
     "replication-loops":
         "The slave reconnects to its master again and again." => "复制连接一次又一次地重新建立。",
         "The slave receives little or nothing." => "从节点得到很少，或者什么也得不到。",
@@ -275,7 +275,7 @@ meanings! {
     "unauthorized":
         "A broker or proxy runs but rejects the credential of this host's agent." => "broker 或 proxy 在运行，但不接受这台主机的 agent 提问时用的凭据。",
         "Its health is unknown, and slaves with that credential get no topics and offsets from their master." => "无法知道它是否正常；用这个凭据的从节点也拿不到主节点的 topic 和消费位点。",
-        "Compare [acl] and the key file of this host with those of the other hosts. docs/acl.md explains how to change a key." => "把 [acl] 和这台主机的密钥文件与其他主机的比较；怎样更换密钥见 docs/acl.md。";
+        "Compare [acl] and the key file of this host with those of the other hosts. docs/operate/secure.md explains how to change a key." => "把 [acl] 和这台主机的密钥文件与其他主机的比较；怎样更换密钥见 docs/operate/secure.md。";
     "unverified":
         "The master may have lost the end of its log, and consumers may hold offsets of lost messages." => "主节点可能丢了日志的末尾，而消费者可能持有已丢失消息的进度。",
         "New messages would get those offsets and be skipped. The master refuses sends until the offsets are moved back." => "新消息会占用这些位置并被跳过。消费进度退回之前，主节点拒绝发送。",

@@ -11,7 +11,7 @@ meanings! {
     "acl-key":
         "The file with the secret key of [acl] is missing, can be read by others, or contains no key." => "[acl] 的密钥文件不存在、别人也能读，或里面没有密钥。",
         "Instances that need the key do not start. Those that run continue." => "需要它的实例不会启动；正在运行的继续。",
-        "Put the same key there on every host, with mode 0600. See docs/acl.md." => "把密钥放在那里，每台主机用同一个，权限 0600；见 docs/acl.md。";
+        "Put the same key there on every host, with mode 0600. See docs/operate/secure.md." => "把密钥放在那里，每台主机用同一个，权限 0600；见 docs/operate/secure.md。";
     "add-opens-missing":
         "This release needs Java packages that are closed since Java 16." => "这个版本需要 Java 16 起关闭的一些包。",
         "4.7 does not start without them. 4.9 starts, but it never deletes an expired file and does not start again after a crash." => "4.7 没有它们就启动不了；4.9 能启动，但从不删除过期文件，崩溃后也起不来。",

@@ -263,9 +263,10 @@ findings! {
         => "它不回答 remoting 协议的客户端：{why}", "";
     UNAUTHORIZED: "unauthorized",
         "{who} rejects this host's credential: {said}",
-        "compare [acl] in cluster.toml and its key_file with those of the brokers; docs/acl.md explains how to change a key"
+        "compare [acl] in cluster.toml and its key_file with those of the brokers; \
+         docs/operate/secure.md explains how to change a key"
         => "{who}不接受这台主机的凭据：{said}",
-        "把 cluster.toml 的 [acl] 和它的 key_file 与 broker 用的相比较；怎样更换密钥见 docs/acl.md";
+        "把 cluster.toml 的 [acl] 和它的 key_file 与 broker 用的相比较；怎样更换密钥见 docs/operate/secure.md";
     REPLICATION_UNKNOWN: "replication-unknown",
         "the state of its replication is unknown: {why}", ""
         => "不知道它是否在复制：{why}", "";
