@@ -90,7 +90,10 @@ pub fn a_release_that_does_not_run_brings_the_one_of_before_back(lab: &mut Lab) 
         let release = fs::read_dir(&broken).unwrap().next().unwrap().unwrap().path();
         let upgrade = ["upgrade", "5.5.1", "--source", release.to_str().unwrap(), "--yes"];
         let (ok, words) = run(lab, "vm1", &[&upgrade, how].concat());
-        assert!(!ok && words.contains(said) && words.contains("all hosts go back to the previous release"), "{words}");
+        assert!(
+            !ok && words.contains(said) && words.contains("all hosts roll back to the previous release"),
+            "{words}"
+        );
         assert!(words.contains("runs the previous release again"), "{words}");
         for it in ["vm1", "vm2"].into_iter().flat_map(|host| lab.report(host).unwrap().instances) {
             assert!(it.pid.is_some() && !it.restart_pending, "the command ends when all are back: {it:?}");

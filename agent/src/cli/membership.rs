@@ -29,13 +29,13 @@ pub(super) struct Group {
 
 #[derive(Debug, Subcommand)]
 enum GroupCommand {
-    #[command(about = help!("Make the slave of a group its master, and the master its slave", "让组的从节点成为主节点，主节点成为从节点"))]
+    #[command(about = help!("Promote the slave of a group to master, also if the master's host is lost", "把组的从节点提升为主节点，主节点所在主机丢失时也可以"))]
     Promote(Promote),
-    #[command(about = help!("The same where both run: no message is lost", "两个都在运行时做同样的事：不丢失消息"))]
+    #[command(about = help!("Drain the master, then swap master and slave; no message is lost", "排空主节点，然后交换主从；不丢失消息"))]
     Switchover(Switchover),
     #[command(about = help!("Add a broker group to the cluster", "给集群增加一个 broker 组"))]
     Add(NewGroups),
-    #[command(about = help!("Remove a broker group when everything on it was read", "组上的消息都被读取之后，去掉这个组"))]
+    #[command(about = help!("Retire a broker group, and remove it when its messages are consumed", "组上的消息都被读取之后，去掉这个组"))]
     Remove(RemoveGroup),
     #[command(about = help!("Keep a group that is being removed", "保留一个正在去掉的组"))]
     Recommission(Recommission),
@@ -79,11 +79,11 @@ pub(super) struct Cluster {
 enum ClusterCommand {
     #[command(about = help!("Spread the masters over the hosts again, as after a promotion", "把主节点重新分散到各主机，例如在提升之后"))]
     Rebalance(Planned),
-    #[command(about = help!("Stop every instance on every host, in order, such as before the power is switched off", "按顺序停止每台主机上的每个实例，例如在断电之前"))]
+    #[command(about = help!("Stop all instances on all hosts in order, for example before a power cut", "按顺序停止每台主机上的每个实例，例如在断电之前"))]
     Stop(Planned),
     #[command(about = help!("Start every instance on every host again", "重新启动每台主机上的每个实例"))]
     Start(Planned),
-    #[command(about = help!("Give the cluster up: stop it, and remove the agent from every host; messages stay unless you say otherwise", "放弃集群：停止它，并从每台主机上移除 agent；除非另有说明，消息会保留"))]
+    #[command(about = help!("Stop the cluster and remove the agent from every host; message stores are kept by default", "放弃集群：停止它，并从每台主机上移除 agent；除非另有说明，消息会保留"))]
     Destroy(Destroy),
 }
 
@@ -91,7 +91,7 @@ enum ClusterCommand {
 pub(super) struct Destroy {
     #[arg(long, value_name = "CLUSTER", help = help!("Delete the messages on all hosts too; the cluster's name confirms it", "连所有主机上的消息也删除；用集群的名字确认"))]
     delete_data: Option<ClusterName>,
-    #[arg(long, help = help!("Also where a host does not answer", "即使有主机没有回答"))]
+    #[arg(long, help = help!("Continue even if a host does not answer", "即使有主机没有回答"))]
     force: bool,
     #[command(flatten)]
     how: Planned,
@@ -115,13 +115,13 @@ pub(super) struct Host {
 
 #[derive(Debug, Subcommand)]
 enum HostCommand {
-    #[command(about = help!("Put another host in the place of one that is lost or switched off", "用另一台主机代替丢失或关掉的那台"))]
+    #[command(about = help!("Replace a host that is lost or switched off", "用另一台主机代替丢失或关掉的那台"))]
     Replace(Replace),
-    #[command(about = help!("Let a host begin anew with empty disks, under the same name", "让主机用空的磁盘重新开始，名字不变"))]
+    #[command(about = help!("Rebuild a host from empty disks, under the same name", "让主机用空的磁盘重新开始，名字不变"))]
     Rebuild(Rebuild),
-    #[command(about = help!("Send clients elsewhere before a host is switched off for a while", "在暂时关掉主机之前，让客户端去别处"))]
+    #[command(about = help!("Move clients off a host before maintenance", "在暂时关掉主机之前，让客户端去别处"))]
     Drain(Drain),
-    #[command(about = help!("Give a host its clients back", "让客户端回到主机上"))]
+    #[command(about = help!("End a drain, so that the host serves clients again", "让客户端回到主机上"))]
     Undrain(Undrain),
     #[command(about = help!("Add a host to the cluster file", "在集群文件中增加一台主机"))]
     Add(AddHost),
@@ -161,11 +161,11 @@ pub(super) struct RemoveHost {
 pub(super) struct Drain {
     #[arg(help = help!("The host", "主机"))]
     host: HostName,
-    #[arg(long = "for", value_name = "TIME", help = help!("For how long, such as 2h: for those who look at it meanwhile", "多长时间，例如 2h：给这期间查看的人"))]
+    #[arg(long = "for", value_name = "TIME", help = help!("Expected duration, such as 2h; `status` warns when it is exceeded", "预计时长，例如 2h；超过后 `status` 会警告"))]
     duration: Option<Span>,
-    #[arg(long, help = help!("Also where some clients cannot send meanwhile", "即使这期间有些客户端不能发送"))]
+    #[arg(long, help = help!("Drain even if some clients cannot send meanwhile", "即使这期间有些客户端不能发送"))]
     accept_outage: bool,
-    #[arg(long, help = help!("Also if another host is drained", "即使另一台主机已在维护中"))]
+    #[arg(long, help = help!("Drain even if another host is drained", "即使另一台主机已在维护中"))]
     force: bool,
     #[arg(long, help = help!("Stay drained after a boot, until `host undrain`", "重新启动之后仍保持维护状态，直到 `host undrain`"))]
     keep: bool,
@@ -185,9 +185,9 @@ struct Undrain {
 struct Replace {
     #[arg(help = help!("The host that is lost or switched off", "丢失或关掉的主机"))]
     old: HostName,
-    #[arg(help = help!("The name of the new one", "新主机的名字"))]
+    #[arg(help = help!("The name of the new host", "新主机的名字"))]
     new: HostName,
-    #[arg(long, help = help!("The new one's IP address or host name", "新主机的 IP 地址或主机名"))]
+    #[arg(long, help = help!("The new host's IP address or host name", "新主机的 IP 地址或主机名"))]
     address: Address,
     #[command(flatten)]
     how: How,
@@ -204,7 +204,7 @@ struct Rebuild {
 /// Where nothing can be lost.
 #[derive(Debug, clap::Args)]
 pub(super) struct Planned {
-    #[arg(short, long, default_value = "", help = help!("Why, for those who read the history", "原因，给以后看历史的人"))]
+    #[arg(short, long, default_value = "", help = help!("The reason, shown in the history", "原因，给以后看历史的人"))]
     message: String,
     #[arg(long, help = help!("Show what it would do, and change nothing", "显示会做什么，什么也不改变"))]
     dry_run: bool,
@@ -230,7 +230,7 @@ impl Planned {
 pub(super) struct How {
     #[command(flatten)]
     planned: Planned,
-    #[arg(long, requires = "yes", help = help!("With --yes: also where a host does not answer, and messages that only it has are given up", "与 --yes 合用：即使有主机没有回答、只有它才有的消息会被放弃，也继续"))]
+    #[arg(long, requires = "yes", help = help!("With --yes: continue if a host does not answer, and give up the messages that only it has", "与 --yes 合用：即使有主机没有回答、只有它才有的消息会被放弃，也继续"))]
     accept_loss: bool,
     #[arg(long, help = help!("Also promote a slave that is not known to have been in sync; it may lack any number of messages", "也提升不确定是否同步过的从节点；它可能缺少任意多的消息"))]
     accept_stale: bool,
@@ -282,7 +282,7 @@ impl Group {
         let is_lost = master.is_some_and(|host| !cluster.answers(host));
         if let Some(master) = master.filter(|_| is_lost && how.fences) {
             anyhow::bail!(text!(
-                "nothing was changed: {master} does not answer; `rocketmq-agent group promote {group}` goes on without it",
+                "nothing was changed: {master} does not answer. Run `rocketmq-agent group promote {group}` to fail over without it",
                 "没有做任何更改：{master} 没有回答；`rocketmq-agent group promote {group}` 会在没有它的情况下继续"
             ));
         }

@@ -90,7 +90,7 @@ pub struct Arguments {
 enum Command {
     #[command(about = help!("Run the agent until SIGTERM or Ctrl-C (the systemd unit runs this)", "运行 agent，直到 SIGTERM 或 Ctrl-C（systemd 单元运行的就是它）"))]
     Run,
-    #[command(about = help!("Make a cluster, beginning with this host: asks, or takes options", "从这台主机开始建立集群：逐项询问，或用选项"))]
+    #[command(about = help!("Create a cluster, beginning with this host, from questions or options", "从这台主机开始建立集群：逐项询问，或用选项"))]
     Init(init::Init),
     #[command(about = help!("Make this host a member of a cluster, with the line that `init` or `invite` printed", "用 `init` 或 `invite` 打印的那一行，让这台主机加入集群"))]
     Join(join::Join),
@@ -160,7 +160,7 @@ enum Command {
     Host(membership::Host),
     #[command(about = help!("Change the cluster as a whole", "改变整个集群"))]
     Cluster(membership::Cluster),
-    #[command(about = help!("Upgrade RocketMQ on all hosts; goes back if an instance fails with the new release", "升级所有主机上的 RocketMQ；有实例用新版本失败时会退回"))]
+    #[command(about = help!("Upgrade RocketMQ on all hosts; rolls back if an instance fails with the new release", "升级所有主机上的 RocketMQ；有实例用新版本失败时会退回"))]
     Upgrade(upgrade::Upgrade),
     #[command(about = help!("Print the messages that a broker set aside, or send them again", "打印 broker 放到一边的消息，或重新发送它们"))]
     Messages(messages::Messages),

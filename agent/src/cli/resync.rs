@@ -19,7 +19,7 @@ pub(super) struct Resync {
     wait: bool,
     #[arg(long, help = help!("Skip the question", "不询问"))]
     yes: bool,
-    #[arg(long, requires = "yes", help = help!("With --yes: also if the slave has messages that its master lacks", "与 --yes 合用：即使从节点有主节点没有的消息，也继续"))]
+    #[arg(long, requires = "yes", help = help!("With --yes: continue even if the slave has messages that its master lacks", "与 --yes 合用：即使从节点有主节点没有的消息，也继续"))]
     accept_loss: bool,
     #[arg(short, long, default_value = "", help = help!("The reason, shown by `history --audit`", "原因，由 `history --audit` 显示"))]
     message: String,

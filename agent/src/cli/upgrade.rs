@@ -85,7 +85,7 @@ impl Upgrade {
         let Span(observed) = self.observe;
         let within = observed + EACH * u32::try_from(instances).unwrap_or(u32::MAX);
         say(text!(
-            "if an instance does not run with the new release, all hosts go back to the previous one",
+            "if an instance fails with the new release, all hosts roll back to the previous one",
             "如果有实例用新版本无法运行，所有主机都会恢复之前的版本"
         ))?;
         let minutes = within.as_secs() / 60;

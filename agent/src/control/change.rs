@@ -142,7 +142,7 @@ pub(super) fn in_words(ended: Ended, document: &Document) -> Applied {
             Applied::Unknown { why }
         }
         Ended::Decided(ChangeOutcome::Confirmed { .. } | ChangeOutcome::Unconfirmed { .. }) => Applied::Unknown {
-            why: text!("the config hosts decided on something else than this change", "决定的不是所请求的"),
+            why: text!("the config hosts committed another change instead of this one", "决定的不是所请求的"),
         },
         Ended::NotBegun(why) => Applied::Refused { why: Text::of(&why) },
         Ended::Refused(why) => Applied::Refused { why },

@@ -73,7 +73,7 @@ fn shared(host: &Host, own: &Inventory) -> Option<Finding> {
     let others = (!others.is_empty()).then(|| others.join(", "))?;
     Some(Finding::warn(
         text!(
-            "this cluster plans with all memory of the host, and so may the others here ({others})",
+            "this cluster sizes its heaps for all host memory, but shares the host with other clusters ({others})",
             "这个集群按主机的全部内存来规划，而这里还有别的集群（{others}）"
         ),
         text!(

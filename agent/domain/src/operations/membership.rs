@@ -43,7 +43,7 @@ pub enum Operation {
         host: HostName,
         /// The reason, and for how long.
         drained: Drained,
-        /// Also if another host is drained.
+        /// Drain even if another host is drained.
         #[serde(default)]
         force: bool,
     },

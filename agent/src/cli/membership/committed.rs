@@ -55,12 +55,12 @@ fn given_up(lost: &HostName, document: &Document) -> Text {
         }
         Ok((Mode::SyncSlaves, SyncPolicy::Available)) => {
             text!(
-                "{lost} does not answer: what its masters acknowledged while they were alone is given up, and kept there if it comes back",
+                "{lost} does not answer: messages that its masters acknowledged alone are given up. If it returns, it sets them aside",
                 "{lost} 没有回答：它的主节点在没有从节点时确认的内容会被放弃；如果它回来，这些内容会保存在那里"
             )
         }
         _ => text!(
-            "{lost} does not answer: what the slaves of its masters had not received is given up, and kept there if it comes back",
+            "{lost} does not answer: messages that it had not replicated are given up. If it returns, it sets them aside",
             "{lost} 没有回答：它的从节点没有收到的内容会被放弃；如果它回来，这些内容会保存在那里"
         ),
     }
@@ -72,7 +72,7 @@ impl How {
         let agrees = match lost {
             Some(_) if self.planned.yes && !self.accept_loss => {
                 complain(text!(
-                    "a host does not answer: --accept-loss says that its messages may be given up",
+                    "a host does not answer. Use --accept-loss to give up the messages that only it has",
                     "有一台主机没有回答：--accept-loss 表示可以放弃它的消息"
                 ));
                 return Ok(Some(exit_code::code(exit_code::USAGE)));
@@ -183,7 +183,7 @@ impl Committed {
             _ if promoted.is_empty() => {}
             Some(lost) => say(given_up(lost, before))?,
             None => say(text!(
-                "the master stops first, and the new one takes over what it lacks: no message is lost",
+                "the old master stops first, and the new master copies its last messages: none is lost",
                 "主节点先停止，新的主节点取回它缺少的内容：不会丢失消息"
             ))?,
         }

@@ -68,7 +68,7 @@ impl Committed {
         let is_outage = effects(&document, &topology, &host)? | hides_a_group(&document, &host)?;
         if (is_outage || !is_whole) && !accept_outage {
             complain(text!(
-                "nothing was changed: --accept-outage goes on",
+                "drain refused: some clients could not send. Use --accept-outage to override",
                 "没有做任何更改：加上 --accept-outage 会继续"
             ));
             return Ok(exit_code::code(exit_code::FAILED));
@@ -172,7 +172,7 @@ impl Committed {
         let ill = others.find(|view| !is_ready(view));
         if let Some(view) = ill {
             say(text!(
-                "{} is not ready: clients may find nobody while {host} is off",
+                "{} is not ready: clients may find no route or broker while {host} is off",
                 "{} 没有就绪：{host} 关闭期间，客户端可能找不到可用的主机",
                 view.host
             ))?;
@@ -198,7 +198,7 @@ impl Committed {
 
     /// Waits until no client writes to the host's masters any more, and no master waits for its slaves.
     pub async fn until_drained(&mut self, topology: &Topology, host: &HostName) -> anyhow::Result<()> {
-        say(text!("clients look for another way once in 30 s", "客户端每 30 秒查找一次新的路由"))?;
+        say(text!("waiting for clients to refresh their routes (every 30 s)", "等待客户端刷新路由（每 30 秒一次）"))?;
         let is_told = topology.needs_every_slave() && topology.version.is_5() && topology.sync == SyncPolicy::Available;
         let placement = self.held.document().placement().clone();
         // A silent host cannot show its fence.
@@ -233,7 +233,7 @@ impl Committed {
             }
             if began.elapsed() > PATIENCE {
                 bail!(text!(
-                    "{host} is drained, and something still uses it: `rocketmq-agent status` says what",
+                    "{host} is drained, but still in use: see `rocketmq-agent status`",
                     "{host} 已在维护中，但仍有程序在使用它：`rocketmq-agent status` 会说明是什么"
                 ));
             }

@@ -95,7 +95,7 @@ impl Committed {
         let masters: Vec<BrokerName> = placement.masters_on(&host).cloned().collect();
         if !masters.is_empty() && !self.answers(&host) {
             bail!(text!(
-                "nothing was changed: {host} does not answer; `rocketmq-agent host replace` puts another host in its place",
+                "nothing was changed: {host} does not answer; use `rocketmq-agent host replace` for a lost host",
                 "没有做任何更改：{host} 没有回答；`rocketmq-agent host replace` 让另一台主机接替它"
             ));
         }
@@ -163,7 +163,7 @@ impl Committed {
         let retire = Operation::Retire { group: group.clone(), why: how.message.clone() };
         retire.carried_out(document.text(), &topology, document.placement())?;
         say(text!(
-            "{group}: clients send to the other groups, and its brokers stop when everything was read",
+            "{group}: clients send to the other groups, and its brokers stop when its messages are consumed",
             "{group}：客户端发送到其他组，全部读完后它的 broker 停止"
         ))?;
         if let Some(code) = how.ends_here()? {
@@ -193,7 +193,7 @@ impl Committed {
     async fn until_read(&self, group: &BrokerName, leave_unread: bool) -> anyhow::Result<()> {
         let (topology, placement) = (self.topology()?, self.held.document().placement());
         let master = placement.master(group).with_context(|| text!("{group} has no master", "{group} 没有主节点"))?;
-        say(text!("clients look for another way once in 30 s", "客户端每 30 秒查找一次新的路由"))?;
+        say(text!("waiting for clients to refresh their routes (every 30 s)", "等待客户端刷新路由（每 30 秒一次）"))?;
         let (began, mut puts, mut said, mut is_read) = (Instant::now(), BTreeMap::new(), Text::default(), false);
         loop {
             sleep(BETWEEN).await;

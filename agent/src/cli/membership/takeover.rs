@@ -47,7 +47,7 @@ impl Committed {
             if !whats.is_empty() {
                 let (what, flags) = (Text::join(&whats, "; "), flags.join(" "));
                 bail!(text!(
-                    "nothing was changed: the slave of {group} on {host}: {what}. `rocketmq-agent group promote {group} {flags}` goes on with what it has",
+                    "nothing was changed: the slave of {group} on {host}: {what}. Run `rocketmq-agent group promote {group} {flags}` to promote it anyway",
                     "没有做任何更改：{host} 上 {group} 的从节点：{what}。`rocketmq-agent group promote {group} {flags}` 会以它已有的内容继续"
                 ));
             }

@@ -82,7 +82,7 @@ impl Committed {
         }
         if let Some(silent) = self.silent.first().filter(|_| !force) {
             bail!(text!(
-                "nothing was changed: {silent} does not answer, and its brokers would run on. --force goes on without it",
+                "nothing was changed: {silent} does not answer, and its brokers would keep running. Use --force to continue without it",
                 "没有做任何更改：{silent} 没有回答，它的 broker 会继续运行。--force 会在没有它的情况下继续"
             ));
         }
@@ -102,7 +102,7 @@ impl Committed {
         if how.dry_run {
             return Ok(exit_code::code(exit_code::CHANGES_PENDING));
         }
-        let question = text!("type {name} to give the cluster up", "输入 {name} 以放弃这个集群");
+        let question = text!("type {name} to destroy the cluster", "输入 {name} 以放弃这个集群");
         if !how.yes && !typed(question, name.as_str())? {
             complain(text!("nothing was changed", "什么也没有改变"));
             return Ok(exit_code::code(exit_code::FAILED));

@@ -219,11 +219,11 @@ impl UnderWay {
             return Ok(exit_code::code(exit_code::FAILED));
         }
         self.commit(self.before.document().text().to_owned(), self.held().await?, None).await?;
-        complain(text!("all hosts go back to the previous release", "恢复之前的版本"));
+        complain(text!("all hosts roll back to the previous release", "恢复之前的版本"));
         match self.until_back().await {
             None => say(text!("the cluster runs the previous release again", "集群已恢复用之前的版本运行"))?,
             Some(why) => complain(text!(
-                "the way back has not ended: {why}. The hosts continue it: see `rocketmq-agent status`",
+                "the rollback has not finished: {why}. The agents continue it: see `rocketmq-agent status`",
                 "恢复还没有结束：{why}。各主机会继续恢复：见 `rocketmq-agent status`"
             )),
         }

@@ -59,7 +59,7 @@ impl Writer<'_> {
         self.changed.notify_one();
         if let Err(error) = done {
             let keys = change.body().lines().collect::<Vec<_>>().join(", ");
-            warn!(instance = %name, "{name}: {keys} is not taken while it runs: {error}");
+            warn!(instance = %name, "{name}: could not apply {keys} without a restart: {error}");
             let again = if matches!(error, RemotingError::NotApplied { .. }) { AGAIN } else { SOON };
             self.refused.push((change, Instant::now() + again));
             return false;
