@@ -62,8 +62,8 @@ fn every_help_is_in_chinese() {
         shown
     };
     let all = help(&[]);
-    let listed = all.lines().skip_while(|line| *line != "命令:").skip(1).take_while(|line| !line.is_empty());
-    let names: Vec<&str> = listed.filter_map(|line| line.split_whitespace().next()).collect();
+    let listed = all.lines().take_while(|line| *line != "选项:").filter_map(|line| line.strip_prefix("  "));
+    let names: Vec<&str> = listed.filter_map(|line| line.split(' ').next().filter(|name| !name.is_empty())).collect();
     assert!(names.len() > 30, "{all}");
     names.iter().for_each(|name| drop(help(&[name])));
 }

@@ -41,9 +41,8 @@ fn is_kept(text: &str, below_fixtures: &str) {
 /// Returns the commands that the program's help lists.
 fn commands() -> Vec<String> {
     let help = printed(&["--help"]);
-    let listed = help.lines().skip_while(|line| *line != "Commands:").skip(1).take_while(|line| !line.is_empty());
-    let names = listed.filter_map(|line| line.split_whitespace().next().map(str::to_owned));
-    names.filter(|name| name != "help").collect()
+    let listed = help.lines().take_while(|line| *line != "Options:").filter_map(|line| line.strip_prefix("  "));
+    listed.filter_map(|line| line.split(' ').next().filter(|name| !name.is_empty()).map(str::to_owned)).collect()
 }
 
 #[test]

@@ -6,7 +6,6 @@ mod pages;
 #[path = "documents/paths.rs"]
 mod paths;
 
-use clap::CommandFactory;
 use rocketmq_agent::{doctor::CHECKS, host::journal::message_id};
 use rocketmq_agent_domain::{
     cluster_file::{
@@ -156,7 +155,7 @@ fn command_line(command: &mut clap::Command, before: &str) -> String {
 
 #[test]
 fn the_page_of_options_is_what_help_prints() {
-    let mut command = rocketmq_agent::cli::Arguments::command().term_width(100);
+    let mut command = rocketmq_agent::cli::command().term_width(100);
     command.build();
     let head = "# Every command with its options\n\n[Commands](commands.md) lists them by need. This page is generated from the code\n\
                 (`cargo test --test documents`).\n";

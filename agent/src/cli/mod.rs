@@ -36,6 +36,7 @@ mod messages;
 mod mistakes;
 mod notify;
 mod orders;
+mod overview;
 mod place;
 mod plan;
 mod prepare_store;
@@ -186,10 +187,15 @@ enum Command {
     Support(support::Support),
 }
 
+/// Returns the command line's definition, with its help in the current language.
+pub fn command() -> clap::Command {
+    overview::grouped(language::worded(Arguments::command()))
+}
+
 /// Parses the command line. Its help is in the user's language.
 pub fn parse() -> Arguments {
     language::of_command_line().speak();
-    let matches = language::worded(Arguments::command()).get_matches();
+    let matches = command().get_matches();
     let typed = |id: &str| matches.value_source(id) == Some(ValueSource::CommandLine);
     if typed("config") && typed("cluster") {
         let why = text!("--cluster and --config exclude each other", "--cluster 和 --config 不能同时使用");
