@@ -20,6 +20,8 @@ const TOPIC: &str = "Measured";
 const BY_HAND: &str = "10.77.0.1:9976";
 /// The number of senders, and the size of a body in bytes.
 const LOADS: [(u32, u32); 4] = [(1, 1 << 10), (64, 1 << 10), (1, 64 << 10), (64, 64 << 10)];
+/// The sum of the rates of the rounds that are not measured: about 250,000 sends to each group.
+const WARM_UP: f64 = 170_000.0;
 
 /// All rounds together write 11 GiB to each disk.
 pub fn lab(readme: Lab) -> Lab {
@@ -98,9 +100,10 @@ pub fn sends_beside_brokers_started_by_hand(lab: &mut Lab) {
     [TOPIC, crate::workload::TOPIC].iter().for_each(|topic| lab.create_topic(topic));
     start_group_by_hand(lab);
     let mut meter = Meter::start(lab);
-    // The first rounds run code that is not compiled yet.
-    for namesrvs in [&lab.namesrv_list(), BY_HAND].repeat(5) {
-        meter.round(namesrvs, LOADS[1]);
+    // A JVM compiles a method after a number of calls, which takes longer on a slower machine.
+    let (mut rates, both) = (0.0, [&lab.namesrv_list(), BY_HAND]);
+    while rates < WARM_UP {
+        rates += both.map(|namesrvs| meter.round(namesrvs, LOADS[1])[0]).iter().sum::<f64>().max(1000.0);
     }
     let flush = |lab: &Lab| key_of(lab, "vm1", GROUP, "flushDiskType").unwrap();
     println!("  with its slave, the master has {}", flush(lab));
