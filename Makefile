@@ -58,9 +58,10 @@ build: setup ## Build the agent for development: target/debug/rocketmq-agent
 release: setup ## Build the agent as it is shipped: target/release/rocketmq-agent
 	cargo build --release --locked
 
-lint: setup ## Formatting, shellcheck and clippy, warnings are errors
+lint: setup ## Formatting, and the linters of all languages; warnings are errors
 	cargo fmt --check
 	shellcheck --severity=warning $$(git ls-files .ci/run packaging tests | xargs grep -lE '^#!.*(bash|/sh)')
+	tests/lint/run.sh
 	cargo clippy --workspace --all-targets -- -D warnings
 
 quick: setup ## The tests that start no RocketMQ

@@ -7,6 +7,7 @@
 # that check alerts and dashboards (target/tools/etcd and prometheus; unpacked, not installed), `setup.sh web` a Chromium,
 # axe-core and schemathesis for the status page and the description of the API (the latter two in target/tools/web),
 # `setup.sh golang` a Go for the official Go client, and `setup.sh ssh` the sshd that Git repositories are fetched from.
+# `python_lint`, `eslint` and `checkstyle` are for tests/lint/run.sh.
 set -euo pipefail
 export DEBIAN_FRONTEND=noninteractive
 root=$(cd "$(dirname "$0")/.." && pwd)
@@ -193,11 +194,33 @@ web() {
 
 golang() { have go || install golang-go; }
 
+python_lint() {
+    local into=$root/target/tools/python
+    [[ -x $into/bin/mypy ]] && return
+    python3 -c 'import ensurepip' 2>/dev/null || install python3-venv
+    say 'installing ruff and mypy into target/tools/python'
+    python3 -m venv --clear "$into"
+    "$into/bin/pip" install --quiet ruff==0.14.0 mypy==1.18.2
+}
+
+eslint() {
+    local into=$root/target/tools/eslint
+    [[ -e $into/eslint.config.mjs ]] && return
+    have npm || install npm
+    say 'installing eslint into target/tools/eslint'
+    npm install --silent --prefix "$into" eslint@9.37.0 globals@14.0.0
+    # It lies beside the modules that it imports.
+    echo 'import js from "@eslint/js"; import globals from "globals";
+export default [js.configs.recommended, { languageOptions: { globals: globals.browser } }];' >"$into/eslint.config.mjs"
+}
+
+checkstyle() { type -P checkstyle >/dev/null || { as_root apt-get update -qq && install checkstyle; }; }
+
 system_packages
 rust
 for more in "$@"; do
     case $more in
-    deb | packaging | hosts | etcd | prometheus | book | web | golang | ssh) "$more" ;;
+    deb | packaging | hosts | etcd | prometheus | book | web | golang | ssh | python_lint | eslint | checkstyle) "$more" ;;
     *) say "no such part: $more"; exit 2 ;;
     esac
 done
