@@ -144,6 +144,12 @@ impl Snapshot {
         ended && ["success", "timeout"].contains(&self.result.as_str())
     }
 
+    /// Whether a stop left the unit failed, because it ended the wait for a permit with a signal. That wait must fail when
+    /// it is killed, or the broker would start.
+    pub fn has_failed_by_a_stop(&self) -> bool {
+        self.active == "failed" && self.result == "signal" && !self.has_job
+    }
+
     /// Whether systemd is about to restart the unit by itself (`auto-restart-queued` from 254 on).
     pub fn waits_for_restart(&self) -> bool {
         self.sub.starts_with("auto-restart")

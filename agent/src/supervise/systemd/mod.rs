@@ -316,6 +316,10 @@ impl Shared {
             // The instance must back off or may not start at all, so systemd must not start it either.
             manager(connection).await?.stop_unit(&unit, "replace").await.map_err(asked)?;
         }
+        if snapshot.has_failed_by_a_stop() && self.lock().get(name).is_some_and(|record| record.run.is_none()) {
+            // The state is only cosmetic, so a refusal is no error.
+            let _ = manager(connection).await?.reset_failed_unit(&unit).await;
+        }
         Ok(snapshot)
     }
 
