@@ -213,6 +213,15 @@ pub fn repairs() -> Vec<Suite<Lab>> {
             ],
         },
         Suite {
+            name: "timer-wheel",
+            lab: || Lab::new("bookworm", "5.5.0", "single", &["vm1"]).with_timers(),
+            claims: claims![Lab:
+                bring_up::the_package_and_one_file_bring_up_a_single_broker,
+                timers::timer_messages_are_delivered_although_their_records_are_lost,
+                bring_up::stopping_the_hosts_leaves_no_abort_file,
+            ],
+        },
+        Suite {
             name: "boundary",
             lab: || Lab::new("bullseye", "5.5.0", "single", &["vm1"]),
             claims: claims![Lab:

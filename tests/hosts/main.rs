@@ -48,6 +48,7 @@ mod silence;
 mod soak;
 mod stores;
 mod switchover;
+mod timers;
 mod two_faults;
 mod upgraded;
 mod vm;
