@@ -207,7 +207,7 @@ pub fn a_shorter_master_that_runs_is_stopped_and_takes_back_its_tail(lab: &mut L
     lab.until_ready();
     let said = lab.vm("vm1").journal("rocketmq-admission@broker-a", 100);
     assert!(said.contains("broker-a: may start (Repaired"), "{said}");
-    lab.receive_all_once("Kept", "shorter", &sent);
+    lab.receive_all_stored_once("Kept", "shorter", &sent);
     all_logs_agree(lab);
 }
 
@@ -257,7 +257,7 @@ pub fn a_slave_whose_disk_changed_a_message_gives_back_what_its_master_lost(lab:
         all_logs_agree(lab);
     }
     let sent = sender.stop_with_retries();
-    lab.receive_all_once("Kept", "rotten", &sent);
+    lab.receive_all_stored_once("Kept", "rotten", &sent);
 }
 
 /// Writes to a file until the disk is completely full.
@@ -315,7 +315,7 @@ pub fn a_slave_that_ends_in_half_a_message_is_cut_to_its_masters_end(lab: &mut L
     }
     assert!(lacked > 0, "no slave ended in half a message that its master lacked");
     let sent = sender.stop_with_retries();
-    lab.receive_all_once("Kept", "half", &sent);
+    lab.receive_all_stored_once("Kept", "half", &sent);
     all_logs_agree(lab);
     watcher.stop();
 }

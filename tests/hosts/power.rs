@@ -58,7 +58,7 @@ pub fn under_load(lab: &mut Lab, prefix: &str, size: usize, losses: impl FnOnce(
     sender.until_acknowledged(RATE as usize);
     all_logs_agree(lab);
     let sent = sender.stop_with_retries();
-    lab.receive_all_once("Kept", prefix, &sent);
+    lab.receive_all_stored_once("Kept", prefix, &sent);
     println!("  {} acknowledged, all received", sent.acknowledged.len());
     all_logs_agree(lab);
     watcher.stop();

@@ -234,6 +234,16 @@ impl RunningCluster {
     /// A broker may store a message without acknowledging it in time, and the client then sends it to another broker.
     /// So a body may be stored in as many places as it was sent times. From each place it must arrive once.
     pub fn receive_all_once(&self, topic: &str, group: &str, sent: &Sent) {
+        self.receive_and_count(topic, group, sent, false);
+    }
+
+    /// Checks only the number of places. A master that has lost its power moves consumers back for two minutes, also
+    /// those that connect meanwhile.
+    pub fn receive_all_stored_once(&self, topic: &str, group: &str, sent: &Sent) {
+        self.receive_and_count(topic, group, sent, true);
+    }
+
+    fn receive_and_count(&self, topic: &str, group: &str, sent: &Sent, may_rewind: bool) {
         let file = self.dir.join(format!("{group}.twice"));
         self.receive(topic, group, &sent.acknowledged, &["--twice", &file.display().to_string()]);
         let lines = fs::read_to_string(file).unwrap();
@@ -244,7 +254,7 @@ impl RunningCluster {
             .filter(|line| {
                 let [body, places, times] = line.split(' ').collect::<Vec<_>>()[..] else { return true };
                 let tries = sent.retried.get(body).map_or(1, |tries| *tries);
-                places != times || places.parse().is_ok_and(|places: usize| places > tries)
+                places != times && !may_rewind || places.parse().is_ok_and(|places: usize| places > tries)
             })
             .collect();
         println!("  {} bodies came more than once, {} were sent more than once", twice.len(), sent.retried.len());
