@@ -245,14 +245,16 @@ pub fn a_slave_whose_disk_changed_a_message_gives_back_what_its_master_lost(lab:
             file.read_exact_at(&mut byte, BODY).unwrap();
             file.write_all_at(&[!byte[0]], BODY).unwrap();
         };
-        let (_, first) = slave.files().swap_remove(0);
-        change(&first);
+        // The last file may be empty.
+        let mut files = slave.files();
+        let (_, recent) = files.swap_remove(files.len().saturating_sub(3));
+        change(&recent);
         lab.vm(host).boot();
         let repaired = lab.until_reason(host, group, "tail-repaired");
         println!("  {repaired}");
-        // After a broker's start, its host compares the whole log.
+        // After a broker's start, its host compares the last 8 MiB of the log.
         lab.until_reason(host, group, "diverged");
-        change(&first);
+        change(&recent);
         lab.until_ready();
         all_logs_agree(lab);
     }
