@@ -4,7 +4,7 @@ use crate::{
     commit_logs::{GROUPS, Log, all_logs_agree},
     lab::Lab,
     one_file::share_a_secret,
-    power::{RATE, lose_power, under_load, until_back},
+    power::{RATE, lose_power, lose_power_and_tail, under_load, until_back},
     real::{LONG, Sender, poll, until},
     vm::{DATA, Vm},
     watcher::Watcher,
@@ -236,7 +236,7 @@ pub fn a_slave_whose_disk_changed_a_message_gives_back_what_its_master_lost(lab:
     let sender = Sender::start(lab, "Kept", "rotten", RATE);
     for (host, group, other) in PAIRS {
         sender.until_acknowledged_by(group, 2 * RATE as usize);
-        lose_power(lab, host);
+        lose_power_and_tail(lab, host, group, other);
         sender.until_sent(4);
         let slave = Log::new(lab, other, group);
         let change = |file: &Path| {
