@@ -69,7 +69,9 @@ impl Supervisor for Embedded {
             Preflight::Clear(lock) => {
                 let has_all = self.shared.gate.get().is_some_and(|gate| gate.has_all_of_slave(&launch.instance));
                 if let Some(store) = &launch.store {
-                    recovery::prepare(&store.root, &store.commit_log, self.shared.run_as);
+                    let (root, log, owner) = (store.root.clone(), store.commit_log.clone(), self.shared.run_as);
+                    // It reads the timer log, which may be long. It logs its own failures.
+                    let _ = tokio::task::spawn_blocking(move || recovery::prepare(&root, &log, owner)).await;
                 }
                 offsets::before_start(launch, self.shared.run_as, has_all).await;
                 self.spawn_process(launch, lock)
