@@ -132,3 +132,28 @@ fn no_source_file_is_longer_than_400_lines() {
         .collect();
     assert!(long.is_empty(), "{}", long.join("\n"));
 }
+
+/// Commands that a person runs may write too; `rocketmq` has the requests themselves.
+#[test]
+fn only_the_converger_changes_a_running_jvm() {
+    const WRITES: [&str; 9] = [
+        ".update_config(",
+        ".create_topic(",
+        ".create_subscription_group(",
+        "masters::create(",
+        ".unregister_broker(",
+        ".set_order_topic(",
+        ".support_acting_masters(",
+        ".wake_up(",
+        ".elect(",
+    ];
+    let src = root().join("agent/src");
+    let mut rooms = BTreeSet::new();
+    for path in sources(&src).iter().filter(|path| !path.to_string_lossy().contains("/tests")) {
+        let text = fs::read_to_string(path).unwrap();
+        if WRITES.iter().any(|write| without_tests(&text).contains(write)) {
+            rooms.insert(path.strip_prefix(&src).unwrap().iter().next().unwrap().to_str().unwrap().to_owned());
+        }
+    }
+    assert_eq!(Vec::from_iter(rooms), ["cli", "converge", "rocketmq"]);
+}

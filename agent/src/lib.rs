@@ -28,11 +28,19 @@ pub mod peers;
 
 pub mod admission;
 
-pub mod tasks;
+pub mod probe;
+
+pub mod converge;
+
+pub mod rollout;
+
+pub mod notify;
 
 pub mod reconcile;
 
 pub mod control;
+
+pub mod operations;
 
 pub mod http;
 

@@ -117,7 +117,15 @@ fn first(text: &str) -> Document {
     let topology = topology::read(text).unwrap();
     let placement = place(&topology, None).unwrap();
     let config_hosts = config_hosts(&topology);
-    Document::first(Content { text: text.to_owned(), placement, config_hosts, paused: None, trial: None }).unwrap()
+    Document::first(Content {
+        text: text.to_owned(),
+        placement,
+        config_hosts,
+        paused: None,
+        trial: None,
+        intents: Vec::new(),
+    })
+    .unwrap()
 }
 
 fn documents() -> Vec<Vec<u8>> {

@@ -86,6 +86,7 @@ pub fn two_bare_hosts_become_a_cluster_with_one_command_on_each(lab: &mut Lab) {
 pub fn init_and_join_bring_up_four_brokers_in_sync(lab: &mut Lab) {
     lab.install_package_everywhere();
     let command = init(lab);
+    assert!(lab.vms[0].read(FILE).contains("restart = \"auto\""));
     lab.vms[0].copy_in(&lab.cluster_file(), FILE);
     join(lab, &command);
     bring_up::four_brokers_are_in_sync(lab);

@@ -144,7 +144,7 @@ impl Lab {
     pub fn promote(&self, host: &str, group: &str) {
         poll(LONG, &format!("{group} of {host} is promoted"), || {
             let said = self.host(host).exec(&["rocketmq-agent", "group", "promote", group, "--yes", "--accept-loss"]);
-            // Typed again after its commit, the command would swap the roles back.
+            // Typed again after its end, the command would swap the roles back.
             let is_master = || self.instance(host, group).is_ok_and(|it| it.role == Role::Master);
             if said.status.success() || is_master() { Ok(()) } else { Err(vm::text(&said)) }
         });

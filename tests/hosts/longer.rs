@@ -11,6 +11,7 @@ pub fn stories() -> Vec<Suite<Lab>> {
             claims: claims![Lab:
                 bring_up::the_package_and_one_file_bring_up_four_brokers_in_sync,
                 bring_up::a_client_sends_and_receives,
+                doctor::doctor_names_what_does_not_get_through_between_hosts_and_says_when_it_does,
                 crashes::every_instance_that_is_killed_comes_back,
                 crashes::an_agent_killed_or_frozen_disturbs_no_jvm_and_no_send,
                 crashes::without_the_agents_program_a_booted_host_starts_its_brokers,
@@ -72,7 +73,6 @@ pub fn stories() -> Vec<Suite<Lab>> {
                 bring_up::the_package_and_one_file_bring_up_four_brokers_in_sync,
                 drains::a_drained_host_serves_again_when_it_is_back_and_no_send_fails,
                 drains::a_drain_that_another_operator_ends_does_not_release_the_host,
-                switchover::an_interrupted_switchover_gives_the_master_its_writers_back,
                 switchover::a_switchover_fails_no_send_and_delivers_delayed_messages_once,
                 drains::a_restart_does_not_wait_for_timer_messages,
                 drains::a_drain_counts_what_bypasses_the_fence_and_does_not_wait_for_it,

@@ -31,6 +31,7 @@ mod members;
 mod names;
 mod one_file;
 mod one_master;
+mod operations;
 #[path = "../sync/pki.rs"]
 mod pki;
 mod planned;
@@ -76,9 +77,9 @@ fn suites() -> Vec<Suite<Lab>> {
                 bring_up::one_archive_tells_how_a_host_is,
                 doctor::doctor_names_what_is_wrong_with_files_and_says_when_it_is_right,
                 doctor::doctor_names_what_is_wrong_with_a_machine_and_says_when_it_is_right,
-                doctor::doctor_names_what_does_not_get_through_between_hosts_and_says_when_it_does,
                 crashes::an_upgrade_of_the_package_disturbs_no_jvm_and_no_send,
                 alone::a_master_that_acknowledges_alone_loses_nothing_with_its_power,
+                operations::a_drained_host_serves_by_one_command_when_the_other_is_lost,
                 faults::hosts_that_cannot_reach_each_other_say_so_and_come_together_again,
                 faults::a_full_disk_is_named_and_clears,
                 one_file::with_one_secret_and_a_witness_three_hosts_keep_one_file,
@@ -139,7 +140,7 @@ fn bench() -> Vec<Suite<Lab>> {
 
 /// Suites that take too long for `make test`.
 fn more() -> Vec<Suite<Lab>> {
-    [longer::stories, longer::repairs, two_faults::of_power, two_faults::of_members]
+    [longer::stories, longer::repairs, two_faults::of_power, two_faults::of_members, two_faults::of_operations]
         .iter()
         .flat_map(|of| of())
         .collect()

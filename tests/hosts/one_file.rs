@@ -61,19 +61,19 @@ pub fn with_one_secret_and_a_witness_three_hosts_keep_one_file(lab: &mut Lab) {
     share_a_secret(lab);
     assert_eq!(lab.vm("vm1").path(SECRET).metadata().unwrap().permissions().mode() & 0o777, 0o600);
 
-    let wanted = text(lab, 71);
+    let (first, wanted) = (generation(lab, "vm1"), text(lab, 71));
     lab.another("vm3");
     apply(&lab.vms[0], &wanted);
     let invited = lab.vms[0].ok(&["rocketmq-agent", "invite", "vm3"]);
     lab.vms[2].ok(&["sh", "-c", invited.lines().next().unwrap()]);
-    until_works_from(lab, &["vm1", "vm2", "vm3"], 2);
+    until_works_from(lab, &["vm1", "vm2", "vm3"], first + 1);
     lab.until_ready();
     assert_eq!(lab.get("vm3", "/readyz").unwrap(), (200, "ready\n".to_owned()));
     let status = lab.vm("vm3").ok(&["systemctl", "status", "--no-pager", "rocketmq-agent"]);
     assert!(status.contains("witness: votes"), "{status}");
 
     apply(&lab.vms[1], &text(lab, 72));
-    until_works_from(lab, &["vm1", "vm2", "vm3"], 3);
+    until_works_from(lab, &["vm1", "vm2", "vm3"], first + 2);
     for vm in &lab.vms {
         poll(LONG, "the file follows", || if vm.read(FILE) == text(lab, 72) { Ok(()) } else { Err(vm.read(FILE)) });
     }

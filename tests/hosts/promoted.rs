@@ -95,12 +95,12 @@ pub fn a_promotion_goes_on_after_everybody_who_takes_part_was_killed(lab: &mut L
     let sender = Sender::start(lab, "Kept", "interrupted", RATE);
     sender.until_acknowledged(2 * RATE as usize);
     let held = generation(lab, to);
-    let mut ordered = lab.vm(to).begin(&["rocketmq-agent", "group", "promote", GROUP, "--yes", "-m", "why not"]);
+    let mut ordered = lab.vm(to).begin_killable("group promote broker-b --yes -m 'why not'");
     until(LONG, "it is committed", || lab.report(before).is_ok_and(|it| it.config.generation > Some(held)));
     lab.vms.iter().for_each(|vm| drop(vm.ok(&["systemctl", "kill", "--signal=KILL", "rocketmq-agent"])));
     // Kill the command too: the process that entered the host waits for it and would prevent the host from switching
     // off.
-    let _ = lab.vm(to).exec(&["pkill", "--signal", "KILL", "--full", "group promote"]);
+    lab.vm(to).kill_the_command();
     ordered.wait().unwrap();
     let master = poll(LONG, "the new master runs", || match lab.instance(to, GROUP)? {
         it if it.role == Role::Master => it.pid.ok_or("no process".to_owned()),

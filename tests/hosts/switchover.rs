@@ -1,30 +1,9 @@
 //! Tests the planned change of a master, which no client may notice.
 
-use crate::{
-    commit_logs::all_logs_agree,
-    lab::Lab,
-    one_file::share_a_secret,
-    real::{LONG, Sender, until},
-};
-use rocketmq_agent_domain::rocketmq::online::PERMISSION;
+use crate::{commit_logs::all_logs_agree, lab::Lab, one_file::share_a_secret, real::Sender};
 
 const GROUP: &str = "broker-b";
 const SWITCHOVER: [&str; 5] = ["rocketmq-agent", "group", "switchover", GROUP, "--yes"];
-
-/// Kills the command and both agents while the master is fenced.
-pub fn an_interrupted_switchover_gives_the_master_its_writers_back(lab: &mut Lab) {
-    share_a_secret(lab);
-    let (before, master) = (lab.pids(), lab.broker("vm2", GROUP));
-    let has = |permission: &str| lab.wait(master.config()).is_ok_and(|config| config[PERMISSION] == permission);
-    let mut command = lab.vms[0].begin(&SWITCHOVER);
-    until(LONG, "the master is fenced", || has("4"));
-    lab.vms[0].exec(&["pkill", "--signal", "KILL", "--full", "group switchover"]);
-    command.wait().unwrap();
-    lab.vms.iter().for_each(|vm| drop(vm.ok(&["systemctl", "kill", "--signal=KILL", "rocketmq-agent"])));
-    until(LONG, "the master accepts messages again", || has("6"));
-    lab.until_ready();
-    assert_eq!((lab.pids(), lab.master_of(GROUP)), (before, "vm2"));
-}
 
 /// Some delayed messages are due shortly before the old master stops, others after the new one has started.
 pub fn a_switchover_fails_no_send_and_delivers_delayed_messages_once(lab: &mut Lab) {

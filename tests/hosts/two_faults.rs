@@ -92,6 +92,50 @@ pub fn of_members() -> Vec<Suite<Lab>> {
     ]
 }
 
+/// The suites about operations that lose their command or a host.
+pub fn of_operations() -> Vec<Suite<Lab>> {
+    vec![
+        suite!(
+            "switchover",
+            readme(),
+            operations::a_switchover_outlives_its_command_and_both_agents,
+            operations::an_aborted_switchover_gives_the_master_its_writers_back,
+            operations::a_rebalance_waits_for_a_lost_host_while_its_master_takes_sends,
+        ),
+        suite!(
+            "undrain",
+            readme(),
+            operations::clients_send_again_after_the_undrain_beside_a_lost_host,
+            operations::an_undrain_ends_without_its_command_when_the_host_is_in_sync,
+        ),
+        suite!("emergency", readme(), operations::a_promotion_outranks_a_drain_a_pause_and_a_trial),
+        suite!("upgrade", readme(), operations::an_upgrade_ends_without_its_command),
+        suite!("upgrade-lost", readme(), operations::a_promotion_interrupts_an_upgrade_which_can_be_typed_again),
+        suite!(
+            "groups",
+            readme(),
+            operations::an_added_group_gets_its_topics_although_a_host_is_lost_meanwhile,
+            operations::a_removal_waits_for_consumers_and_can_be_taken_back,
+            operations::a_removal_outlives_its_command_other_commits_and_a_lost_host,
+        ),
+        suite!(
+            "stop",
+            readme(),
+            operations::a_stop_and_a_start_of_the_cluster_outlive_their_commands,
+            operations::a_stop_does_not_go_on_after_a_host_has_booted,
+        ),
+        Suite {
+            name: "fewer-hosts",
+            lab: || Lab::new("bookworm", "5.5.0", "2m-2s-sync", &["vm1", "vm2", "vm3"]),
+            claims: claims![Lab:
+                majority::three_hosts_with_brokers_come_up_in_sync,
+                operations::the_removal_of_a_host_outlives_its_command_and_a_lost_host,
+                bring_up::stopping_the_hosts_leaves_no_abort_file,
+            ],
+        },
+    ]
+}
+
 /// The suites of `make soak`.
 pub fn soak() -> Vec<Suite<Lab>> {
     vec![

@@ -265,6 +265,16 @@ impl Vm {
         self.command(command).stdout(Stdio::null()).stderr(Stdio::null()).spawn().unwrap()
     }
 
+    /// Starts a command of the agent, for [`Self::kill_the_command`].
+    pub fn begin_killable(&self, words: &str) -> Child {
+        self.begin(&["sh", "-c", &format!("echo $$ >/root/command.pid; exec rocketmq-agent {words}")])
+    }
+
+    /// Kills that command, unless it has ended.
+    pub fn kill_the_command(&self) {
+        self.exec(&["kill", "-s", "KILL", self.read("root/command.pid").trim()]);
+    }
+
     fn command(&self, command: &[&str]) -> Command {
         let init = self.init().unwrap_or_else(|| panic!("{} is off", self.name)).to_string();
         let mut enter = Command::new("nsenter");

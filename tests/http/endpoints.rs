@@ -5,7 +5,7 @@ use rocketmq_agent::{host::web, http::Limits};
 use rocketmq_agent_domain::{
     health::{
         in_sync::Lag,
-        report::HostReport,
+        report::{HostReport, OperationReport},
         turn::{Phase, Turn, Verb},
     },
     language::Text,
@@ -224,6 +224,8 @@ async fn openapi_describes_exactly_the_fields_that_are_served() {
     report.blocked = vec![Blocked { instance: None, cause: cause("id", "what", "fix") }];
     let waits = Some(cause("id", "what", "fix"));
     report.instances[1].rollout = Some(Turn { verb: Verb::Renew, phase: Phase::Waits, since: Timestamp(1), waits });
+    let (name, waits, waits_since) = ("stop".into(), cause("id", "what", "fix"), Timestamp(1));
+    report.operations.push(OperationReport { name, author: None, asked_on: None, asked_at: None, waits, waits_since });
     let agent = Agent::start(Some(report)).await;
     let described = agent.get("/openapi.json").await.json()["components"]["schemas"].clone();
     let cluster = agent.get("/v1/cluster").await.json();
@@ -236,6 +238,7 @@ async fn openapi_describes_exactly_the_fields_that_are_served() {
         ("InstanceReport", &host["instances"][1]),
         ("Cause", &host["instances"][1]["reasons"][0]),
         ("Turn", &host["instances"][1]["rollout"]),
+        ("Operation", &host["operations"][0]),
         ("Blocked", &host["blocked"][0]),
         ("ConfigView", &agent.get("/v1/config").await.json()),
         ("TargetGroup", &agent.get("/v1/targets").await.json()[0]),

@@ -43,7 +43,7 @@ fn complete() -> HostReport {
 
 /// What the agent reads out of a broker, by the table that it goes by.
 fn figures() -> BTreeSet<String> {
-    names(&read("agent/src/tasks/probe/figures.rs"))
+    names(&read("agent/src/probe/figures.rs"))
 }
 
 async fn exposition() -> String {

@@ -107,6 +107,7 @@ pub fn healthy(host: &str) -> HostReport {
         certificates: Default::default(),
         config: Default::default(),
         instances,
+        operations: Vec::new(),
         events: vec![Event { at: Timestamp(1_790_000_000_000), instance: None, what: "the agent started".into() }],
     }
 }

@@ -10,13 +10,14 @@ use super::{
 use crate::{
     config::{addresses::looked_up_again, cluster::Cluster, settings::Settings},
     control::{Applied, Apply, Client, ClusterConfig, HostConfig},
-    sync::{HostState, Voters, proposal},
+    sync::{Voters, proposal},
 };
 use anyhow::Context;
 use rocketmq_agent_domain::{
     cluster_file::choices::Restart,
     language::Text,
     placement::lineage::{keeps_a_copy, keeps_who_hands_over},
+    register::protocol::Protocol,
     vocabulary::{BrokerName, HostName, Role, Span},
 };
 use std::{
@@ -163,20 +164,20 @@ async fn commit(settings: &Settings, change: Change<'_>, how: &How) -> anyhow::R
             let next = proposal::cluster(held, path, text.clone()).map_err(unwrapped)?;
             let asked = client.status().await?.hosts;
             if !next.placement.addresses.is_empty() {
-                all_can_read(&asked)?;
+                all_speak(&asked, Protocol::TIMELINES)?;
             }
             if next.topology.named_groups.iter().any(|group| !group.topics_from.is_empty()) {
-                all_can_fence(&asked)?;
+                all_speak(&asked, Protocol::FENCES)?;
             }
             let answers = |host: &HostName| asked.iter().any(|it| it.host == *host && it.state.is_some());
             let before = held.document().placement();
             if before.leaving(&next.placement).next().is_some() {
                 let report = status::of_agent(status::own_agent(settings)).await?;
                 let serves = |group: &BrokerName, host: &HostName| {
-                    status::instance_of(&report, group, host).is_some_and(|it| it.role == Role::Master && it.answers)
+                    report.instance(group.as_str(), host).is_some_and(|it| it.role == Role::Master && it.answers)
                 };
                 keeps_a_copy(before, &next.placement, answers, |group, host| {
-                    let slave = status::instance_of(&report, group, host);
+                    let slave = report.instance(group.as_str(), host);
                     serves(group, host) || slave.is_some_and(|it| it.in_sync_in(before.timeline(group)).is_some())
                 })?;
                 keeps_who_hands_over(before, &next.placement, serves)?;
@@ -217,7 +218,7 @@ async fn commit(settings: &Settings, change: Change<'_>, how: &How) -> anyhow::R
         message,
         voters,
         confirm_within,
-        operation: None,
+        ..Apply::default()
     };
     send(&client, &apply, &apply.voters.without).await?;
     if confirm_within.is_some() {
@@ -243,7 +244,7 @@ async fn wait(agent: SocketAddr, generation: u64, restart: Restart) -> anyhow::R
         let Ok(report) = status::of_agent(agent).await else { continue };
         let mut reports = report.hosts.iter().map(|view| view.report.as_ref());
         let all_have_it = reports.all(|it| it.is_some_and(|it| it.config.generation >= Some(generation)));
-        match rollout.show(&report, |_| true)? {
+        match rollout.show(&report)? {
             Err(why) => anyhow::bail!(why),
             Ok(true) if all_have_it => return Ok(()),
             Ok(false) if all_have_it && restart == Restart::Manual => {
@@ -270,23 +271,9 @@ pub(super) async fn send(client: &Client, apply: &Apply, absent: &BTreeSet<HostN
     }
 }
 
-/// Refuses a change if an agent is too old to read promotions, or host names as addresses.
-pub(super) fn all_can_read(hosts: &[HostConfig]) -> anyhow::Result<()> {
-    all_can(hosts, |state| state.timelines)
-}
-
-/// Does the same for changes that fence a master.
-pub(super) fn all_can_fence(hosts: &[HostConfig]) -> anyhow::Result<()> {
-    all_can(hosts, |state| state.fences)
-}
-
-/// Does the same for `namesrv.version`. The agents that read it also name their boot.
-pub(super) fn all_can_stage(hosts: &[HostConfig]) -> anyhow::Result<()> {
-    all_can(hosts, |state| state.boot.is_some())
-}
-
-fn all_can(hosts: &[HostConfig], can: fn(&HostState) -> bool) -> anyhow::Result<()> {
-    let is_older = |it: &&HostConfig| it.state.as_ref().is_some_and(|state| !can(state));
+/// Refuses a change if an agent that answers is too old to read it.
+pub(super) fn all_speak(hosts: &[HostConfig], protocol: Protocol) -> anyhow::Result<()> {
+    let is_older = |it: &&HostConfig| it.state.as_ref().is_some_and(|state| state.protocol() < protocol);
     match hosts.iter().find(is_older) {
         None => Ok(()),
         Some(older) => anyhow::bail!(text!(

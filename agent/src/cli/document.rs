@@ -66,7 +66,7 @@ impl DocumentCommand {
                 time: clock::now(),
                 message: self.message.unwrap_or_default(),
             };
-            proposal::document(&held, cluster, &Voters::default(), None, change).map_err(unwrapped)?
+            proposal::document(&held, cluster, &Voters::default(), (None, Vec::new()), change).map_err(unwrapped)?
         };
         write!(io::stdout(), "{document}")?;
         Ok(exit_code::code(exit_code::OK))

@@ -1,6 +1,6 @@
 //! `events`: what happened on the hosts of the cluster, in the order of time, with who ordered it and why.
 
-use super::{exit_code, language::say, status};
+use super::{exit_code, language::say, operation, status};
 use crate::{config::settings::Settings, host::clock};
 use rocketmq_agent_domain::{
     health::{cluster::ClusterReport, report::Event},
@@ -28,6 +28,9 @@ impl Events {
                     let all = of_cluster(&report);
                     for (host, event) in all.iter().filter(|event| !seen.contains(*event)) {
                         say(self.line(host, event)?)?;
+                    }
+                    for it in report.operations().into_iter().filter(|_| !self.json && seen.is_empty()) {
+                        say(operation::in_a_line(it))?;
                     }
                     seen = all;
                 }

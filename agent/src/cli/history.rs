@@ -236,6 +236,7 @@ mod tests {
             runs: None,
             standing: text!("votes", "参与投票").into(),
             remarks: vec![waits],
+            protocol: None,
             timelines: true,
             fences: true,
             boot: None,

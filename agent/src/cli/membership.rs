@@ -1,22 +1,20 @@
-//! `group promote`, `host replace` and `host rebuild`: changes that an edited cluster file cannot ask for. Each command
-//! shows what it does, asks, and commits the change. The hosts do the rest by themselves.
+//! `group`, `host` and `cluster`: changes that an edited cluster file cannot ask for. Each command shows what it does, asks,
+//! submits the operation and follows it. The agents carry it out.
 
-mod committed;
 mod drain;
-mod elected;
 mod growth;
 mod life_signs;
+mod promotion;
 mod switchover;
 mod takeover;
 mod whole;
 
-use super::{exit_code, language::complain, question::asked};
-use crate::{config::settings::Settings, tasks::rollout::ByHand};
+use super::operation::{Committed, Planned};
+use crate::config::settings::Settings;
 use anyhow::Context;
 use clap::Subcommand;
-pub(super) use committed::Committed;
 use rocketmq_agent_domain::{
-    operations::membership::Operation,
+    operations::step::Verb,
     vocabulary::{Address, BrokerName, ClusterName, HostName, Span, Zone},
 };
 use std::process::ExitCode;
@@ -201,31 +199,6 @@ struct Rebuild {
     how: How,
 }
 
-/// Where nothing can be lost.
-#[derive(Debug, clap::Args)]
-pub(super) struct Planned {
-    #[arg(short, long, default_value = "", help = help!("The reason, shown in the history", "原因，给以后看历史的人"))]
-    message: String,
-    #[arg(long, help = help!("Show what it would do, and change nothing", "显示会做什么，什么也不改变"))]
-    dry_run: bool,
-    #[arg(long, help = help!("Do not ask", "不询问"))]
-    yes: bool,
-}
-
-impl Planned {
-    /// Returns the exit status if the command ends here, because nothing is to be changed.
-    fn ends_here(&self) -> anyhow::Result<Option<ExitCode>> {
-        if self.dry_run {
-            return Ok(Some(exit_code::code(exit_code::CHANGES_PENDING)));
-        }
-        if !self.yes && !asked(text!("do it", "执行"))? {
-            complain(text!("nothing was changed", "什么也没有改变"));
-            return Ok(Some(exit_code::code(exit_code::FAILED)));
-        }
-        Ok(None)
-    }
-}
-
 #[derive(Debug, clap::Args)]
 pub(super) struct How {
     #[command(flatten)]
@@ -236,86 +209,52 @@ pub(super) struct How {
     accept_stale: bool,
     #[arg(long, help = help!("Also promote a slave that lacks topics or consumer groups", "也提升缺少主题或消费组的从节点"))]
     accept_lost_topics: bool,
-    /// The master is drained first, so it must answer.
-    #[arg(skip)]
-    fences: bool,
 }
 
 impl Cluster {
     pub(super) async fn run(self, settings: Settings) -> anyhow::Result<ExitCode> {
         let cluster = Committed::read(&settings).await?;
-        let how = match self.command {
-            ClusterCommand::Rebalance(how) => how,
-            ClusterCommand::Stop(how) => return cluster.order_all(settings, ByHand::Stop, how).await,
-            ClusterCommand::Start(how) => return cluster.order_all(settings, ByHand::Start, how).await,
-            ClusterCommand::Destroy(destroy) => return cluster.destroy(settings, destroy).await,
-        };
-        match cluster.mode()?.is_elected() {
-            true => cluster.rebalance_elected(settings, how).await,
-            false => cluster.rebalance(how).await,
+        match self.command {
+            ClusterCommand::Rebalance(how) => cluster.rebalance(how).await,
+            ClusterCommand::Stop(how) => cluster.order_all(settings, Verb::Stop, how).await,
+            ClusterCommand::Start(how) => cluster.order_all(settings, Verb::Start, how).await,
+            ClusterCommand::Destroy(destroy) => cluster.destroy(settings, destroy).await,
         }
     }
 }
 
 impl Group {
     pub(super) async fn run(self, settings: Settings) -> anyhow::Result<ExitCode> {
-        let Promote { group, to, how } = match self.command {
-            GroupCommand::Promote(promote) => promote,
-            GroupCommand::Switchover(Switchover { group, to, how: planned }) => Promote {
-                group,
-                to,
-                how: How { planned, accept_loss: false, accept_stale: false, accept_lost_topics: false, fences: true },
-            },
-            GroupCommand::Add(new) => return Committed::read(&settings).await?.add_group(new).await,
-            GroupCommand::Remove(remove) => {
-                return Committed::read(&settings).await?.remove_group(settings, remove).await;
-            }
-            GroupCommand::Recommission(Recommission { group, how }) => {
-                return Committed::read(&settings).await?.recommission(group, how).await;
-            }
-        };
         let cluster = Committed::read(&settings).await?;
-        if cluster.mode()?.is_elected() {
-            return cluster.switch_elected(settings, group, to, how.planned).await;
+        match self.command {
+            GroupCommand::Promote(Promote { group, to, how }) if cluster.topology()?.mode.is_elected() => {
+                cluster.switch_over(group, to, how.planned).await
+            }
+            GroupCommand::Promote(Promote { group, to, how }) => cluster.promote(group, to, how).await,
+            GroupCommand::Switchover(Switchover { group, to, how }) => cluster.switch_over(group, to, how).await,
+            GroupCommand::Add(new) => cluster.add_group(new).await,
+            GroupCommand::Remove(remove) => cluster.remove_group(remove).await,
+            GroupCommand::Recommission(Recommission { group, how }) => cluster.recommission(group, how).await,
         }
-        let master = cluster.held.document().placement().master(&group);
-        let is_lost = master.is_some_and(|host| !cluster.answers(host));
-        if let Some(master) = master.filter(|_| is_lost && how.fences) {
-            anyhow::bail!(text!(
-                "nothing was changed: {master} does not answer. Run `rocketmq-agent group promote {group}` to fail over without it",
-                "没有做任何更改：{master} 没有回答；`rocketmq-agent group promote {group}` 会在没有它的情况下继续"
-            ));
-        }
-        let lost = master.filter(|_| is_lost).cloned();
-        let to = match to {
-            None => cluster.heirs([&group]).await?.remove(&group),
-            named => named,
-        };
-        cluster.change(Operation::Promote { group, to, is_lost }, lost, how).await
     }
 }
 
 impl Host {
     pub(super) async fn run(self, settings: Settings) -> anyhow::Result<ExitCode> {
         let cluster = Committed::read(&settings).await?;
-        let (lost, by, address, how) = match self.command {
-            HostCommand::Drain(drain) => return cluster.drain(drain).await,
-            HostCommand::Undrain(Undrain { host, how }) => return cluster.undrain(host, how).await,
-            HostCommand::Add(add) => return cluster.add_host(add).await,
-            HostCommand::Remove(remove) => return cluster.remove_host(remove).await,
-            HostCommand::Replace(Replace { old, new, address, how }) => (old, new, address, how),
+        match self.command {
+            HostCommand::Drain(drain) => cluster.drain(drain).await,
+            HostCommand::Undrain(Undrain { host, how }) => cluster.undrain(&settings, host, how).await,
+            HostCommand::Add(add) => cluster.add_host(add).await,
+            HostCommand::Remove(remove) => cluster.remove_host(remove).await,
+            HostCommand::Replace(Replace { old, new, address, how }) => cluster.replace(old, new, address, how).await,
             HostCommand::Rebuild(Rebuild { host, how }) => {
-                let topology = cluster.held.document().topology();
-                let address = topology.ok().and_then(|it| Some(Address::Ip(it.host(&host)?.address)));
+                let address = cluster.topology()?.host(&host).map(|it| Address::Ip(it.address));
                 let address = address.with_context(|| {
                     text!("there is no host \"{host}\" in the cluster file", "集群文件中没有主机 \"{host}\"")
                 })?;
-                (host.clone(), host, address, how)
+                cluster.replace(host.clone(), host, address, how).await
             }
-        };
-        let answers = cluster.answers(&lost);
-        let silent = (!answers).then(|| lost.clone());
-        let heirs = cluster.heirs(cluster.held.document().placement().masters_on(&lost)).await?;
-        cluster.change(Operation::Replace { lost, by, address, heirs }, silent, how).await
+        }
     }
 }

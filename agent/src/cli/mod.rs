@@ -35,6 +35,7 @@ mod membership;
 mod messages;
 mod mistakes;
 mod notify;
+mod operation;
 mod orders;
 mod overview;
 mod place;
@@ -161,6 +162,8 @@ enum Command {
     Host(membership::Host),
     #[command(about = help!("Change the cluster as a whole", "改变整个集群"))]
     Cluster(membership::Cluster),
+    #[command(about = help!("List, show or abort the operations that the agents carry out", "列出、显示或终止 agent 正在执行的操作"))]
+    Operation(operation::OperationCommand),
     #[command(about = help!("Upgrade RocketMQ on all hosts; rolls back if an instance fails with the new release", "升级所有主机上的 RocketMQ；有实例用新版本失败时会退回"))]
     Upgrade(upgrade::Upgrade),
     #[command(about = help!("Print the messages that a broker set aside, or send them again", "打印 broker 放到一边的消息，或重新发送它们"))]
@@ -311,6 +314,7 @@ fn dispatch(arguments: Arguments) -> anyhow::Result<ExitCode> {
         Command::Resume(resume) => runtime.block_on(resume.run(settings)),
         Command::Group(group) => runtime.block_on(group.run(settings)),
         Command::Upgrade(upgrade) => runtime.block_on(upgrade.run(settings)),
+        Command::Operation(operation) => runtime.block_on(operation.run(settings)),
         Command::Messages(messages) => runtime.block_on(messages.run(settings)),
         Command::Host(host) => runtime.block_on(host.run(settings)),
         Command::Cluster(cluster) => runtime.block_on(cluster.run(settings)),

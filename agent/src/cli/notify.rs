@@ -3,7 +3,7 @@
 use super::{exit_code, language::say};
 use crate::{
     config::{notify, settings::Settings},
-    tasks::notify::send,
+    notify::send,
 };
 use anyhow::bail;
 use std::process::ExitCode;

@@ -14,7 +14,7 @@ use crate::{
         Applied, Client, Decide, Decision, Ordered, Progress, Wanted,
         audit::{Audit, Line, Who},
     },
-    tasks::rollout::ByHand,
+    rollout::ByHand,
 };
 use anyhow::Context;
 use rocketmq_agent_domain::{
@@ -48,9 +48,6 @@ pub(super) struct Order {
     pub wait: bool,
     #[arg(short, long, default_value = "", help = help!("The reason, shown by `history --audit`", "原因，由 `history --audit` 显示"))]
     pub message: String,
-    /// The host of the next master.
-    #[arg(skip)]
-    pub to: Option<HostName>,
 }
 
 #[derive(Debug, clap::Args)]
@@ -116,7 +113,7 @@ impl Start {
         {
             return Ok(exit_code::code(exit_code::FAILED));
         }
-        let order = Order { instances: self.instances, now: false, wait: false, message: String::new(), to: None };
+        let order = Order { instances: self.instances, now: false, wait: false, message: String::new() };
         order.run(ByHand::Start, settings).await
     }
 }
@@ -195,7 +192,7 @@ impl Order {
         for (index, place) in self.instances.into_iter().enumerate() {
             // The previous instance is ready again, but its partners may take a moment longer.
             let wait = self.wait || (index > 0 && !self.now);
-            let wanted = Wanted { instance: place.instance.clone(), verb, now: self.now, wait, to: self.to.clone() };
+            let wanted = Wanted { instance: place.instance.clone(), verb, now: self.now, wait, to: None };
             let order = Ordered { wanted, author: author(), message: self.message.clone(), both: true };
             let ended = tokio::select! {
                 ended = client.order(place.host.as_ref(), &order, |progress| drop(say(so_far(progress)))) => ended?,
@@ -213,7 +210,7 @@ impl Order {
                     let word = verb.word();
                     let mut why: String =
                         text!("{place} was not changed: {}", "{place} 保持原样：{}", in_words(&cause)).into();
-                    let may_skip = verb != ByHand::HandOver && !self.now;
+                    let may_skip = !self.now;
                     if may_skip && !["no-such-instance", "not-running"].contains(&cause.id.as_str()) {
                         why += &text!(
                             "\n`rocketmq-agent {word} {place} --now` does it anyway",
@@ -253,7 +250,7 @@ pub(super) async fn now(
 }
 
 /// Describes how far an order is, such as `broker-a is being stopped: clients still send to it`.
-pub(super) fn so_far(progress: &Progress) -> Text {
+fn so_far(progress: &Progress) -> Text {
     match progress {
         Progress::Says(words) | Progress::Done(words) => words.clone(),
         Progress::Waits(words, cause) => text!("{words}: {}", "{words}：{}", cause.what),

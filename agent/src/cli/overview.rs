@@ -12,7 +12,7 @@ fn tasks() -> [(Text, &'static [&'static str]); 7] {
         ),
         (
             text!("Operate instances and hosts", "操作实例和主机"),
-            &["restart", "stop", "start", "pause", "resume", "host", "group", "cluster", "remove"],
+            &["restart", "stop", "start", "pause", "resume", "host", "group", "cluster", "operation", "remove"],
         ),
         (
             text!("Recover topics and messages", "恢复主题和消息"),

@@ -3,16 +3,16 @@
 use super::{changes, exit_code, language::safe};
 use crate::{
     config::settings::Settings,
+    converge::{
+        fences::{HostFences, Running},
+        metadata::declared::Missing,
+    },
     daemon::goal,
     host::accounts,
     reconcile::{Installer, observe, with_adopted},
     rocketmq::{acl, masters, remoting::Broker},
+    rollout::recorded_holds,
     supervise::embedded,
-    tasks::{
-        declared::Missing,
-        fences::{HostFences, Running},
-        rollout::recorded_holds,
-    },
 };
 use rocketmq_agent_domain::{
     desired::Desired,

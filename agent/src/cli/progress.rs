@@ -4,14 +4,12 @@ use super::language::{safe, say};
 use crate::rocketmq::distribution::Progress;
 use indicatif::{ProgressBar, ProgressStyle};
 use rocketmq_agent_domain::{
-    health::{cluster::ClusterReport, report::InstanceReport},
+    health::cluster::ClusterReport,
     language::Text,
+    operations::upgrade::crash_loop,
     vocabulary::{HostName, InstanceName},
 };
 use std::{collections::BTreeSet, fmt::Display, io, time::Duration};
-
-/// An instance that ended this often does not run with the change.
-const FAILURES: u32 = 3;
 
 /// A bar that is there until it is dropped.
 #[derive(Debug)]
@@ -78,25 +76,15 @@ impl RollOut {
     ///
     /// # Errors
     /// Why an instance does not run with it.
-    pub fn show(
-        &mut self,
-        report: &ClusterReport,
-        has_it: impl Fn(&InstanceReport) -> bool,
-    ) -> io::Result<Result<bool, Text>> {
+    pub fn show(&mut self, report: &ClusterReport) -> io::Result<Result<bool, Text>> {
+        if let Some(why) = crash_loop(report, &self.what) {
+            return Ok(Err(why));
+        }
         let (mut now, mut all_ready) = (None, true);
-        for (host, it) in instances(report) {
-            if it.failures >= FAILURES && it.pid.is_none() {
-                let why = it.reasons.first().map(|cause| cause.what.clone()).unwrap_or_default();
-                let (name, what) = (&it.instance, &self.what);
-                let words = text!(
-                    "{name} on {host} does not run with {what}: {why}",
-                    "{host} 上的 {name} 用{what}无法运行：{why}"
-                );
-                return Ok(Err(words));
-            }
+        for (host, it) in report.instances() {
             let key = (host.clone(), it.instance.clone());
             all_ready &= it.is_ready();
-            if it.restart_pending || !has_it(it) {
+            if it.restart_pending {
                 now = it.rollout.as_ref().filter(|turn| turn.waits.is_none()).map(|turn| (key.clone(), turn)).or(now);
                 self.lacking.insert(key);
             } else if it.is_ready() && self.lacking.remove(&key) {
@@ -111,15 +99,6 @@ impl RollOut {
         self.bar.0.set_message(safe(&now.unwrap_or_default()));
         Ok(Ok(all_ready && self.lacking.is_empty()))
     }
-}
-
-/// Returns the instances of RocketMQ on all hosts.
-pub(super) fn instances(report: &ClusterReport) -> impl Iterator<Item = (&HostName, &InstanceReport)> {
-    report
-        .hosts
-        .iter()
-        .flat_map(|view| view.report.iter().flat_map(|report| &report.instances).map(move |it| (&view.host, it)))
-        .filter(|(_, it)| !it.role.is_jar())
 }
 
 #[cfg(test)]
@@ -139,16 +118,17 @@ mod tests {
         let text = include_str!(concat!(env!("CARGO_MANIFEST_DIR"), "/tests/fixtures/status/cluster.json"));
         let mut report: ClusterReport = serde_json::from_str(text).unwrap();
         let mut rollout = RollOut::new(text!("the new file", "新文件"));
-        assert_eq!(rollout.show(&report, |_| false).unwrap(), Ok(false));
+        report.hosts[0].report.as_mut().unwrap().instances[0].restart_pending = true;
+        assert_eq!(rollout.show(&report).unwrap(), Ok(false));
         assert_eq!(rollout.done, 0);
         for it in report.hosts.iter_mut().filter_map(|view| view.report.as_mut()).flat_map(|it| &mut it.instances) {
             (it.restart_pending, it.state) = (false, rocketmq_agent_domain::health::report::State::Ready);
         }
-        assert_eq!(rollout.show(&report, |_| true).unwrap(), Ok(true));
+        assert_eq!(rollout.show(&report).unwrap(), Ok(true));
         assert!(rollout.done > 0);
         let broken = report.hosts.iter_mut().find_map(|view| view.report.as_mut()).unwrap();
-        (broken.instances[0].failures, broken.instances[0].pid) = (FAILURES, None);
-        let why = rollout.show(&report, |_| true).unwrap().unwrap_err();
+        (broken.instances[0].failures, broken.instances[0].pid) = (3, None);
+        let why = rollout.show(&report).unwrap().unwrap_err();
         assert!(why.contains("does not run with the new file"), "{why}");
     }
 }

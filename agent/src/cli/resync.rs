@@ -7,7 +7,7 @@ use super::{
     orders::Order,
     question::asked,
 };
-use crate::{admission::Admission, config::settings::Settings, tasks::rollout::ByHand};
+use crate::{admission::Admission, config::settings::Settings, rollout::ByHand};
 use rocketmq_agent_domain::vocabulary::InstanceName;
 use std::process::ExitCode;
 
@@ -77,7 +77,7 @@ impl Resync {
         let verb = if found.runs { ByHand::Restart } else { ByHand::Start };
         let (instances, message) = (vec![name.clone().into()], self.message);
         // The gate of a restart wants both members ready, which only this restart can bring about.
-        let order = Order { instances, now: found.runs && found.is_diverged, wait: self.wait, message, to: None };
+        let order = Order { instances, now: found.runs && found.is_diverged, wait: self.wait, message };
         order.run(verb, settings).await
     }
 }

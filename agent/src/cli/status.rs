@@ -18,11 +18,7 @@ use crate::{
 };
 use anyhow::Context;
 use reqwest::header::ACCEPT;
-use rocketmq_agent_domain::{
-    health::{cluster::ClusterReport, report::InstanceReport},
-    topology::AGENT_PORT,
-    vocabulary::{self, BrokerName, HostName},
-};
+use rocketmq_agent_domain::{health::cluster::ClusterReport, topology::AGENT_PORT, vocabulary};
 use std::{
     io::{self, IsTerminal, Write},
     net::{IpAddr, Ipv4Addr, Ipv6Addr, SocketAddr},
@@ -97,16 +93,6 @@ fn shown(text: &str, report: &ClusterReport, output: Output, look: table::Look) 
             safe(&serde_saphyr::to_string(&value)?)
         }
     })
-}
-
-/// Returns what a host reports about its member of a group, if the host answers.
-pub(super) fn instance_of<'r>(
-    report: &'r ClusterReport,
-    group: &BrokerName,
-    host: &HostName,
-) -> Option<&'r InstanceReport> {
-    let view = report.hosts.iter().find(|view| view.host == *host && view.unknown_since.is_none())?;
-    view.report.as_ref()?.instances.iter().find(|it| it.instance.as_str() == group.as_str())
 }
 
 /// Returns what the agent on that address reports about the cluster.

@@ -1,40 +1,23 @@
-//! `upgrade`: brings another release of RocketMQ to all hosts, one instance after the other. The release is on trial
-//! until all instances have been ready for a while. If one does not start, or if the command is interrupted, the
-//! previous release comes back, unless it cannot read what the new one has stored.
-
-mod trial;
+//! `upgrade`: asks the agents to bring another release of RocketMQ to all hosts, one instance after the other. The rules
+//! are in `rocketmq_agent_domain::operations::upgrade`.
 
 use super::{
-    apply::{all_can_stage, unwrapped},
-    changes, exit_code,
-    language::{complain, safe, say},
-    membership::Committed,
+    language::say,
+    operation::{Committed, Planned},
     orders,
-    question::asked,
-    status,
 };
-use crate::{
-    config::settings::Settings,
-    control::{Decision, Held},
-    rocketmq::downgrade,
-    sync::proposal,
-};
-use anyhow::{Context, bail};
+use crate::{config::settings::Settings, control::Decision, rocketmq::downgrade};
+use anyhow::bail;
 use rocketmq_agent_domain::{
-    cluster_file::{
-        choices::Restart,
-        release::{NamedRelease, with_release, with_release_of_group, with_release_of_namesrvs},
+    cluster_file::{choices::Restart, release::NamedRelease},
+    operations::{
+        step::Edit,
+        upgrade::{stages, trial, unhealthy, unsettled},
     },
-    rollout,
-    topology::Topology,
-    vocabulary::{BrokerName, Span, Version},
+    register::document::intent::{self, Aim},
+    vocabulary::{BrokerName, Role, Span, Version},
 };
-use std::{
-    io::{self, Write},
-    path::Path,
-    process::ExitCode,
-};
-use trial::{EACH, Stage, UnderWay, Who, unsettled};
+use std::{process::ExitCode, sync::Arc};
 
 #[derive(Debug, clap::Args)]
 pub(super) struct Upgrade {
@@ -64,96 +47,56 @@ impl Upgrade {
             return orders::decide(settings, Decision::Confirm, self.message.unwrap_or_else(|| "confirmed".to_owned()))
                 .await;
         };
-        let Committed { client, agent, held: before, .. } = healthy(&settings).await?;
-        let release = NamedRelease { version, source: self.source, sha512: self.sha512 };
-        let text = with_release(before.document().text(), &release)?;
-        let next = proposal::cluster(&before, Path::new("cluster.toml"), text.clone()).map_err(unwrapped)?;
-        can_roll_out(&before, &next.topology).await?;
-        let mut stages = Vec::new();
-        if let Some(group) = &self.canary {
-            all_can_stage(&client.status().await?.hosts)?;
-            stages = first_stages(&before, group, &release)?;
-        }
-        stages.push(Stage { text, who: Who::All });
-        for (number, stage) in (1..).zip(&stages).filter(|_| stages.len() > 1) {
-            proposal::cluster(&before, Path::new("cluster.toml"), stage.text.clone()).map_err(unwrapped)?;
-            say(text!("stage {number}: {}", "第 {number} 阶段：{}", stage.who.in_words()))?;
-        }
-        let shown = changes::between(before.document(), &next)?;
-        write!(io::stdout(), "{}", safe(&shown))?;
-        let instances = rollout::order(&next.placement).len();
-        let Span(observed) = self.observe;
-        let within = observed + EACH * u32::try_from(instances).unwrap_or(u32::MAX);
-        say(text!(
-            "if an instance fails with the new release, all hosts roll back to the previous one",
-            "如果有实例用新版本无法运行，所有主机都会恢复之前的版本"
-        ))?;
-        let minutes = within.as_secs() / 60;
-        say(text!(
-            "if this command is interrupted, the change that is on trial is reverted after {minutes} minutes",
-            "如果这个命令被中断，正在试用的更改会在 {minutes} 分钟后撤回"
-        ))?;
-        if self.dry_run {
-            return Ok(exit_code::code(exit_code::CHANGES_PENDING));
-        }
-        if !self.yes && !asked(text!("do it", "执行"))? {
-            complain(text!("nothing was changed", "什么也没有改变"));
-            return Ok(exit_code::code(exit_code::FAILED));
-        }
         let message = self.message.unwrap_or_else(|| format!("RocketMQ {version}"));
-        let version = format!("V{}", version.to_string().replace('.', "_"));
-        let upgrade = UnderWay { client, agent, before, message, version, within, observed };
-        for stage in &stages {
-            if let Some(why) = upgrade.tried(stage).await? {
-                return upgrade.go_back(stage, &why).await;
-            }
+        let (cluster, how) =
+            (Committed::read(&settings).await?, Planned { message, dry_run: self.dry_run, yes: self.yes });
+        let release = NamedRelease { version, source: self.source, sha512: self.sha512 };
+        let is_same = cluster.document().upgrade().is_some_and(|it| it.release == release && it.canary == self.canary);
+        if let Some(intent) = cluster.running(&format!("upgrade-{version}")).filter(|_| is_same) {
+            return cluster.follow(intent, &how).await;
         }
-        Ok(exit_code::code(exit_code::OK))
+        cluster.is_free().and_then(|()| cluster.all_answer())?;
+        let (document, placement) = (cluster.document(), cluster.document().placement());
+        if let Some(group) = self.canary.as_ref().filter(|group| placement.members(group).next().is_none()) {
+            bail!(text!("there is no broker group {group}", "没有 broker 组 {group}"));
+        }
+        let (observe, before) = (self.observe.0.as_secs(), document.text().to_owned());
+        let upgrade = intent::Upgrade { release, canary: self.canary, observe, before, failure: None };
+        let stages = stages(&upgrade, placement)?;
+        let mut files: Vec<_> =
+            stages.iter().map(|stage| cluster.edited(stage.text.clone())).collect::<Result<_, _>>()?;
+        let Some((first, mut last)) = stages.first().zip(files.pop()) else { return Ok(ExitCode::SUCCESS) };
+        // The restarts of an interrupted upgrade are this one's.
+        let (report, continues) = (cluster.report().await?, last.text == document.text());
+        if let Some(cause) = if continues { unhealthy(&report) } else { unsettled(&report) } {
+            let why = cause.what;
+            bail!(text!(
+                "nothing was changed: {why}: see `rocketmq-agent status`",
+                "什么也没有改变：{why}：见 `rocketmq-agent status`"
+            ));
+        }
+        if let Some(why) = downgrade::obstacles(document, &last.topology).await.first() {
+            bail!(text!("nothing was changed: {why}", "没有做任何更改：{why}"));
+        }
+        for (number, stage) in (1..).zip(&stages).filter(|_| stages.len() > 1) {
+            say(text!("stage {number}: {}", "第 {number} 阶段：{}", stage.scope.in_words()))?;
+        }
+        // An upgrade is an order to restart.
+        Arc::get_mut(&mut last.topology).into_iter().for_each(|topology| topology.restart = Restart::Auto);
+        cluster.preview(&last)?;
+        say(text!(
+            "the agents restart the instances one after the other. If one fails with the new release, they go back",
+            "agent 会逐个重启实例。如果有实例用新版本无法运行，它们会退回"
+        ))?;
+        if let [master] = &placement.brokers.iter().filter(|seat| seat.role() == Role::Master).collect::<Vec<_>>()[..] {
+            say(text!(
+                "{0} has the only master, so the upgrade waits until you run `rocketmq-agent restart {1}/{0} --now`",
+                "{0} 有唯一的主节点，所以升级会等到你运行 `rocketmq-agent restart {1}/{0} --now`",
+                master.group,
+                master.host
+            ))?;
+        }
+        let edit = Edit::File(first.text.clone(), Some(trial(&upgrade, placement)));
+        cluster.submit(Aim::Upgrade(upgrade), edit, &how).await
     }
-}
-
-/// Returns the cluster, if all its instances are ready and none waits for a restart.
-async fn healthy(settings: &Settings) -> anyhow::Result<Committed> {
-    let cluster = Committed::read(settings).await?;
-    cluster.all_answer()?;
-    let report = status::of_agent(cluster.agent).await?;
-    if let Some(why) = unsettled(&report, cluster.held.document().text()) {
-        bail!(text!(
-            "nothing was changed: {why}: see `rocketmq-agent status`",
-            "什么也没有改变：{why}：见 `rocketmq-agent status`"
-        ));
-    }
-    Ok(cluster)
-}
-
-async fn can_roll_out(before: &Held, next: &Topology) -> anyhow::Result<()> {
-    if next.restart != Restart::Auto {
-        bail!(text!(
-            "nothing was changed: rollout.restart is \"manual\". Apply the file with the new release, and restart each instance",
-            "没有做任何更改：rollout.restart 是 \"manual\"。请应用写有新版本的文件，并重启每个实例"
-        ));
-    }
-    match downgrade::obstacles(before.document(), next).await.first() {
-        Some(why) => bail!(text!("nothing was changed: {why}", "没有做任何更改：{why}")),
-        None => Ok(()),
-    }
-}
-
-/// Returns the stages before the last one: the NameServers, then the canary group. Those of an interrupted command are
-/// left out.
-fn first_stages(before: &Held, group: &BrokerName, release: &NamedRelease) -> anyhow::Result<Vec<Stage>> {
-    let (document, unreadable) = (before.document(), || text!("the cluster file cannot be read", "集群文件读不了"));
-    let (placement, mut stages) = (document.placement(), Vec::new());
-    if placement.members(group).next().is_none() {
-        bail!(text!("there is no broker group {group}", "没有 broker 组 {group}"));
-    }
-    let mut text = document.text().to_owned();
-    if !placement.namesrvs.is_empty() || !placement.controllers.is_empty() {
-        text = with_release_of_namesrvs(&text, release).with_context(unreadable)?;
-        stages.push(Stage { text: text.clone(), who: Who::Namesrvs });
-    }
-    let text = with_release_of_group(&text, group, release).with_context(unreadable)?;
-    stages.push(Stage { text, who: Who::Group(group.clone()) });
-    stages.retain(|stage| stage.text != document.text());
-    Ok(stages)
 }

@@ -7,9 +7,13 @@ use crate::{
 };
 use rocketmq_agent_domain::{
     language::Text,
+    operations::{
+        precedence::{self, OnTrial, under_way},
+        step::Edit,
+    },
     register::{
         ChangeOutcome, Entry, NotProposed,
-        document::{Change, Document},
+        document::{Change, Content, Document, Trial},
     },
     vocabulary::{HostName, chain},
 };
@@ -70,33 +74,59 @@ pub fn changed(state_dir: &Path, handle: &Handle, apply: Apply) -> Result<Docume
             "--without 和 --with 不能与 [sync.source] 一起使用：那时各主机不投票"
         ));
     }
-    if is_empty && apply.operation.is_none() && held.document().text() == apply.text {
+    if is_empty && apply.operation.is_none() && apply.amendment.is_none() && held.document().text() == apply.text {
         return Ok(held.document().clone());
     }
-    if let Some(trial) = held.document().trial() {
-        let history = handle.history().map_err(|error| chain(&error))?;
-        let before = history.iter().find(|entry| entry.mark().hash == trial.back_to);
-        // An upgrade in stages goes back past the stages that were confirmed.
-        let mut earlier = history.iter().filter(|entry| entry.mark().generation < held.mark().generation);
-        let goes_back = apply.confirm_within.is_none() && earlier.any(|entry| entry.document().text() == apply.text);
-        if !goes_back && before.is_none_or(|before| before.document().text() != apply.text) {
-            let (now, before) = (held.mark().generation, before.map_or(0, |before| before.mark().generation));
-            return Err(text!(
-                "generation {now} is not confirmed yet: run `rocketmq-agent confirm` or `rocketmq-agent rollback \
-                 {before}` first",
-                "第 {now} 代还没有确认：先执行 `rocketmq-agent confirm` 或 `rocketmq-agent rollback {before}`"
-            ));
-        }
+    let (document, time) = (held.document(), clock::now());
+    let within = apply.confirm_within.map(Duration::from_millis);
+    if let Some(intent) = precedence::obstacle(document).filter(|_| within.is_some()) {
+        return Err(under_way(intent));
     }
-    let cluster = match &apply.operation {
-        Some(operation) => proposal::after(&held, operation),
-        None => proposal::cluster(&held, Path::new("cluster.toml"), apply.text),
+    let edit = apply.operation.map_or(Edit::File(apply.text, within), Edit::Operation);
+    let intents = precedence::intents_after(document, &edit);
+    let (edit, intents) = apply.amendment.map_or((edit, intents), |it| (it.edit, it.intents));
+    let trial = match (precedence::trial_after(document, &edit), &edit) {
+        (Err(OnTrial), _) => goes_back(handle, &held, &edit).map(|()| None)?,
+        (Ok(_), Edit::File(_, Some(within))) => Some(Trial { until: time + *within, back_to: document.hash() }),
+        (Ok(trial), _) => trial,
     };
-    let cluster = cluster.map_err(words)?;
-    let time = clock::now();
     let change = Change { author: apply.author, host: handle.book.me().clone(), time, message: apply.message };
-    let until = apply.confirm_within.map(|within| time + Duration::from_millis(within));
-    proposal::document(&held, cluster, &apply.voters, until, change).map_err(words)
+    let cluster = match edit {
+        Edit::Operation(operation) => proposal::after(&held, &operation),
+        Edit::File(text, _) => proposal::cluster(&held, Path::new("cluster.toml"), text),
+        Edit::Nothing | Edit::Confirm if apply.voters != Voters::default() => {
+            proposal::cluster(&held, Path::new("cluster.toml"), document.text().to_owned())
+        }
+        Edit::Nothing | Edit::Confirm => {
+            return document
+                .next(Content { trial, intents, ..document.content() }, change)
+                .map_err(|error| chain(&error));
+        }
+    };
+    proposal::document(&held, cluster.map_err(words)?, &apply.voters, (trial, intents), change).map_err(words)
+}
+
+/// Refuses an edit during a trial, unless it brings an earlier file back.
+fn goes_back(handle: &Handle, held: &Entry, edit: &Edit) -> Result<(), Text> {
+    let (history, now) = (handle.history().map_err(|error| chain(&error))?, held.mark().generation);
+    let before = history.iter().find(|entry| held.document().trial().is_some_and(|it| it.back_to == entry.mark().hash));
+    // An upgrade in stages goes back past the stages that were confirmed.
+    let mut earlier = history.iter().filter(|entry| entry.mark().generation < now);
+    match edit {
+        Edit::File(text, None) if earlier.any(|entry| entry.document().text() == text) => Ok(()),
+        // A host that was away may not hold the file that an upgrade began with.
+        Edit::File(text, None) if held.document().upgrade().is_some_and(|it| it.before == *text) => Ok(()),
+        Edit::File(text, _) if before.is_some_and(|before| before.document().text() == text) => Ok(()),
+        _ => Err(precedence::obstacle(held.document())
+            .map_or_else(|| unconfirmed(now, before.map_or(0, |before| before.mark().generation)), under_way)),
+    }
+}
+
+fn unconfirmed(now: u64, before: u64) -> Text {
+    text!(
+        "generation {now} is not confirmed yet: run `rocketmq-agent confirm` or `rocketmq-agent rollback {before}` first",
+        "第 {now} 代还没有确认：先执行 `rocketmq-agent confirm` 或 `rocketmq-agent rollback {before}`"
+    )
 }
 
 fn overtaken(newer: &Entry) -> Text {
@@ -111,7 +141,7 @@ fn overtaken(newer: &Entry) -> Text {
 }
 
 /// Describes the outcome for the command.
-pub(super) fn in_words(ended: Ended, document: &Document) -> Applied {
+pub fn in_words(ended: Ended, document: &Document) -> Applied {
     let names = |hosts: BTreeSet<HostName>| hosts.iter().map(HostName::as_str).collect::<Vec<_>>().join(", ");
     match ended {
         Ended::Decided(ChangeOutcome::Committed { .. }) => {

@@ -69,6 +69,7 @@ fn state(report: &HostReport, own: &HostState, history: &[Entry]) -> HostState {
         runs: runs.map(|entry| entry.mark().generation),
         standing: config.standing.clone(),
         remarks: config.remarks.clone(),
+        protocol: config.protocol,
         timelines: config.timelines,
         fences: config.fences,
         boot: config.boot.clone(),

@@ -22,8 +22,8 @@ mod client;
 mod hosts;
 mod server;
 
-pub use crate::tasks::rollout::{Progress, Wanted};
-pub use change::changed;
+pub use crate::rollout::{Progress, Wanted};
+pub use change::{changed, in_words};
 pub use client::{Client, ControlError};
 pub use server::{Doors, SocketError, bind, serve};
 
@@ -31,7 +31,7 @@ pub use crate::sync::SourceView;
 use crate::sync::{HostState, Voters};
 use rocketmq_agent_domain::{
     language::Text,
-    operations::membership::Operation,
+    operations::{membership::Operation, step::Amendment},
     register::{Entry, document::DocumentHash},
     vocabulary::{ClusterName, HostName},
 };
@@ -56,7 +56,7 @@ pub struct HostConfig {
 }
 
 /// A requested change of the cluster.
-#[derive(Debug, Clone, Serialize, Deserialize)]
+#[derive(Debug, Clone, Default, Serialize, Deserialize)]
 pub struct Apply {
     /// The document that it changes: the one shown when the user agreed. `None` for the first document.
     pub base: Option<DocumentHash>,
@@ -72,6 +72,9 @@ pub struct Apply {
     /// An operation on the committed file, instead of a new one.
     #[serde(default)]
     pub operation: Option<Operation>,
+    /// A commit that begins, continues or ends an intent, instead of both.
+    #[serde(default)]
+    pub amendment: Option<Amendment>,
 }
 
 /// A change that leaves the cluster file as it is.

@@ -13,8 +13,8 @@ use crate::{
         web::Refusal,
     },
     peers::Peers,
+    rollout::Order,
     sync::{Handle, TakesOrders},
-    tasks::rollout::Order,
 };
 use axum::{
     Extension, Json, Router,
@@ -165,7 +165,7 @@ impl Doors {
 
 impl Doors {
     /// Notes how a command ended, with who gave it and why.
-    fn ended(&self, line: Line, instance: Option<&InstanceName>, outcome: Text) {
+    pub fn ended(&self, line: Line, instance: Option<&InstanceName>, outcome: Text) {
         let Line { author, verb, what, message, .. } = &line;
         let why = if message.is_empty() { Text::default() } else { text!(" ({message})", "（{message}）") };
         let said = text!("{author}: {verb} {what}{why}: {outcome}", "{author}：{verb} {what}{why}：{outcome}");

@@ -4,7 +4,7 @@
 use crate::{
     control::{Apply, changed},
     host::clock,
-    sync::{Ended, Handle, Plain, Voters},
+    sync::{Ended, Handle, Plain},
 };
 use rocketmq_agent_domain::{
     language::Text,
@@ -65,9 +65,7 @@ async fn offer(handle: &Handle, held: Entry, text: String, name: &str, state_dir
         text,
         author: AUTHOR.to_owned(),
         message: format!("{name} at {}", clock::in_words(clock::now())),
-        voters: Voters::default(),
-        confirm_within: None,
-        operation: None,
+        ..Apply::default()
     };
     let of_register = handle.clone();
     // This may have to look up host names.

@@ -3,16 +3,18 @@
 
 use crate::{
     config::{cluster::Cluster, settings::Settings},
+    converge::online,
     http::ConfigView,
     peers::{
         Peers,
         reach::{self, Target},
     },
     reconcile::Goal,
+    rollout,
     sync::RemoteReports,
-    tasks::{online, rollout},
 };
 use rocketmq_agent_domain::{
+    cluster_file::choices::Restart,
     desired::{Desired, TargetGroup, conf::address_list, metrics_targets, namesrv_addresses},
     plan,
     register::document::{Change, config_hosts},
@@ -35,7 +37,7 @@ pub(super) struct Followers {
     pub online: watch::Sender<Arc<online::Goal>>,
     /// What this host connects to.
     pub targets: watch::Sender<Arc<[Target]>>,
-    /// The NameServers, for clients. `tasks::new_namesrvs` keeps the list up to date.
+    /// The NameServers, for clients. `converge::namesrvs::listing` keeps the list up to date.
     pub nsaddr: watch::Sender<Arc<str>>,
     /// What Prometheus scrapes.
     pub scraped: watch::Sender<Arc<[TargetGroup]>>,
@@ -84,7 +86,8 @@ fn rollout_goal(goal: &Goal) -> rollout::Goal {
     let borrowers = agents.iter().filter(|(host, _)| borrowers.contains(&host)).cloned().collect();
     rollout::Goal {
         host: desired.host.clone(),
-        restart: cluster.topology.restart,
+        // An upgrade is an order to restart.
+        restart: if goal.config.is_upgrading { Restart::Auto } else { cluster.topology.restart },
         paused: goal.config.paused.as_ref().map(paused),
         order,
         endpoints: endpoints(desired),

@@ -11,8 +11,6 @@ pub mod notify;
 mod ports;
 mod servers;
 mod synced;
-mod trial;
-mod undrain;
 
 use self::{
     base::{account_problem, claim_base},
@@ -32,21 +30,21 @@ use crate::{
         settings::{OnExit, Settings},
     },
     control::Leave,
+    converge,
     events::{Events, Trends},
     host::{
         accounts::{self, Account},
         claim::Claim,
     },
     http::{self, Heartbeat},
+    operations,
+    probe::{self, agreement},
     reconcile::{Channels, Goal, Hangs, Installer, Journal, Reconciler},
     rocketmq::distribution,
+    rollout,
     store::{copies, elected, master_tables},
     supervise::{self, Backend, Supervisor, systemd},
     sync::{Cuts, Joins, RemoteReports},
-    tasks::{
-        acting, agreement, declared, former_masters, lost_hosts, new_masters, new_namesrvs, notify as tell, online,
-        probe, registration, rewind, rollout, wake_up,
-    },
 };
 use rocketmq_agent_domain::{
     desired::Desired,
@@ -132,6 +130,7 @@ impl Daemon {
         // Start watching before the file is read, so that no edit is missed.
         let (watched, secret_watched) = (FileWatch::new(&settings.cluster_file), FileWatch::new(&settings.secret_file));
         let (synced, mut goal) = synced::start(&settings).await?;
+        operations::undrain::apply(&settings.state_dir, &mut goal.desired);
         let claimed = claim_base(&goal, account)?;
         let supervisor = base::supervisor(&settings, account)?;
         if systemd::is_booted() && accounts::is_root() {
@@ -161,13 +160,11 @@ impl Daemon {
             servers::published(&settings, &followers, synced.as_ref(), report.subscribe(), Arc::clone(&heartbeat));
         let events = Events::open(&settings.state_dir);
         events.note(None, text!("the agent started, version {}", "agent 已启动，版本 {}", env!("CARGO_PKG_VERSION")));
-        let (ordered, taken, leaves) =
-            servers::serve_control(&settings, &goal, synced.as_ref(), &followers, &events).await;
+        let (ordered, doors) = servers::serve_control(&settings, &goal, synced.as_ref(), &followers, &events).await;
         if let Some(synced) = &synced {
             let own = (pids.subscribe(), account, Arc::clone(&cuts));
-            let answers = (&published, taken, Joins::new(&settings));
+            let answers = (&published, doors.take_orders(), Joins::new(&settings));
             servers::serve_sync((sync_address, &ports), synced, &followers, own, answers);
-            tokio::spawn(undrain::watch(synced.handle.clone(), settings.state_dir.clone(), report.subscribe()));
         }
         let not_followed = servers::follow(&settings, synced.as_ref());
         if goal.waits.is_none() {
@@ -187,24 +184,25 @@ impl Daemon {
         let book = synced.as_ref().map(|synced| Arc::clone(&synced.handle.book));
         let agreement =
             agreement::spawn(followers.desired.subscribe(), services.clone(), rounds.clone(), book, account);
-        let (aim, seen) = (followers.desired.subscribe(), services.clone());
-        rewind::spawn(aim, seen, rounds.clone(), changed.clone(), account);
-        new_masters::spawn(followers.desired.subscribe(), report.subscribe(), changed.clone());
-        new_namesrvs::spawn(followers.online.subscribe(), followers.nsaddr.clone());
-        declared::spawn(followers.desired.subscribe(), report.subscribe());
-        former_masters::spawn(followers.desired.subscribe(), report.subscribe(), account);
-        crate::tasks::resend::spawn(followers.desired.subscribe(), report.subscribe());
-        acting::spawn(followers.desired.subscribe(), report.subscribe());
         let (peers, seen) = (Arc::clone(&followers.peers), report.subscribe());
-        tell::spawn(settings.notify_file.clone(), &settings.state_dir, peers, seen);
-        lost_hosts::spawn(followers.online.subscribe(), rounds.clone());
-        let permissions = online::Permissions::default();
-        registration::spawn(followers.online.subscribe(), pids.subscribe(), permissions.clone());
-        wake_up::spawn(followers.online.subscribe(), services.clone(), rounds.clone());
+        crate::notify::spawn(settings.notify_file.clone(), &settings.state_dir, peers, seen);
         let (state_dir, aim) = (settings.state_dir.clone(), followers.rollout.subscribe());
         let rollout = rollout::spawn(state_dir, aim, report.subscribe(), ordered, reports.clone(), changed.clone());
-        let probed = (services.clone(), rounds, changed);
-        let fenced = online::spawn(followers.online.subscribe(), probed, rollout.clone(), reports, permissions);
+        let (leaves, operations) =
+            (doors.leaves.subscribe(), operations::spawn(doors, report.subscribe(), reports.clone()));
+        let inputs = converge::Inputs {
+            goal: followers.online.subscribe(),
+            desired: followers.desired.subscribe(),
+            pids: pids.subscribe(),
+            services: services.clone(),
+            rounds,
+            changed,
+            report: report.subscribe(),
+            turns: rollout.clone(),
+            reports,
+            account,
+        };
+        let fenced = converge::spawn(inputs, followers.nsaddr.clone());
         let alive = {
             let (heartbeat, notify) = (Arc::clone(&heartbeat), Arc::clone(&notify));
             Box::new(move || {
@@ -213,7 +211,8 @@ impl Daemon {
             })
         };
         let seen = report.subscribe();
-        let channels = Channels { services, has_master, pids, report, rollout, fenced, agreement, cuts, alive };
+        let channels =
+            Channels { services, has_master, pids, report, rollout, fenced, agreement, operations, cuts, alive };
         let reconciler = Reconciler {
             supervisor,
             installer: Installer::default(),
@@ -278,6 +277,9 @@ impl Daemon {
             self.goal.config.remarks.extend(self.names.remarks());
             self.goal.config.remarks.extend(self.not_followed.borrow().clone());
             self.goal.held = synced.held().cloned();
+        }
+        if operations::undrain::apply(&self.settings.state_dir, &mut self.goal.desired) {
+            self.followers.update(&self.settings, &self.goal);
         }
         if self.goal.account_problem.is_some() {
             self.goal.account_problem = account_problem(&self.settings, &self.reconciler.supervisor);

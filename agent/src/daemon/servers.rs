@@ -1,17 +1,18 @@
 //! The servers of this agent: HTTP, agent-check, config sync and the control socket. The agent can look after this
 //! host's instances without them, so none of them keeps it from starting.
 
-use super::{follow, followers::Followers, ports::Ports, synced::Synced, trial};
+use super::{follow, followers::Followers, ports::Ports, synced::Synced};
 use crate::{
     config::settings::Settings,
-    control::{self, Leave, audit::Audit},
+    control::{self, audit::Audit},
     events::Events,
     host::{accounts::Account, machine::HostError},
     http::{self, Door, Heartbeat, Limits, Published},
     peers::reach::Reach,
+    probe::Pids,
     reconcile::Goal,
+    rollout::Order,
     sync::{self, Cuts, Joins, Logs, OwnReport, Plain, Shown, TakesOrders},
-    tasks::{probe::Pids, rollout::Order},
 };
 use rocketmq_agent_domain::{
     health::report::HostReport,
@@ -138,22 +139,17 @@ pub(super) fn serve_sync(
     });
 }
 
-/// Serves the commands of this host. Returns the channel of their orders, the handler for orders from other hosts, and
-/// whether the agent is to remove itself.
+/// Serves the commands of this host. Returns the channel of their orders, and what the commands can reach.
 pub(super) async fn serve_control(
     settings: &Settings,
     goal: &Goal,
     synced: Option<&Synced>,
     followers: &Followers,
     events: &Events,
-) -> (mpsc::Receiver<Order>, TakesOrders, watch::Receiver<Option<Leave>>) {
+) -> (mpsc::Receiver<Order>, control::Doors) {
     let (orders, ordered) = mpsc::channel(ORDERS);
     let audit = Audit::new(&settings.state_dir);
-    if let Some(synced) = synced {
-        tokio::spawn(trial::watch(synced.handle.clone(), audit.clone()));
-    }
     let leaves = watch::Sender::new(None);
-    let left = leaves.subscribe();
     let doors = control::Doors {
         host: goal.desired.host.clone(),
         cluster: goal.cluster.topology.name.clone(),
@@ -165,12 +161,11 @@ pub(super) async fn serve_control(
         events: events.clone(),
         leaves,
     };
-    let taken = doors.take_orders();
     match control::bind(&settings.control_socket).await {
-        Ok(socket) => drop(tokio::spawn(control::serve(socket, doors))),
+        Ok(socket) => drop(tokio::spawn(control::serve(socket, doors.clone()))),
         Err(error) => warn!("commands cannot reach this agent: {:#}", anyhow::Error::from(error)),
     }
-    (ordered, taken, left)
+    (ordered, doors)
 }
 
 /// Follows the plain cluster file, if there is one. Returns the channel of why that fails.

@@ -2,6 +2,7 @@
 
 use super::{install::Installer, observe::file_owner};
 use crate::{
+    converge::{fences, metadata::new_masters},
     host::{
         accounts::Account,
         files::{self, FileError},
@@ -10,7 +11,6 @@ use crate::{
     rocketmq::acl::{self, KeyError},
     store::{mark, state::StoreError},
     supervise::{Supervisor, SupervisorError},
-    tasks::{fences, new_masters},
 };
 use rocketmq_agent_domain::{
     desired::{Desired, Owner},

@@ -1,7 +1,7 @@
 //! Reports and logs instances that hang, and finds those to end. The judgement is
 //! `rocketmq_agent_domain::health::hang`.
 
-use crate::tasks::probe::Service;
+use crate::probe::Service;
 use rocketmq_agent_domain::{
     cluster_file::choices::Policy,
     desired::Instance,

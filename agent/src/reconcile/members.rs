@@ -6,9 +6,9 @@ use super::{Goal, Reconciler};
 use crate::{
     admission::Admission,
     host::clock,
+    probe::agreement,
     store::{branches, divergence, lost_tables, mark, rewind},
     supervise::Supervisor,
-    tasks::agreement,
 };
 use rocketmq_agent_domain::{
     admission::{Grounds, finding::LOGS_NOT_COMPARED},
@@ -30,8 +30,12 @@ pub(super) fn tell(
     instance: &Instance,
     report: &mut InstanceReport,
 ) {
-    if report.role == Role::Slave {
-        (report.timeline, report.in_sync_at) = mark::of_slave(&instance.launch);
+    match report.role {
+        Role::Slave => (report.timeline, report.in_sync_at) = mark::of_slave(&instance.launch),
+        Role::Master if instance.broker.as_ref().is_some_and(|it| it.timeline.is_some()) => {
+            report.timeline = mark::of_slave(&instance.launch).0;
+        }
+        _ => {}
     }
     let name = &report.instance;
     if report.pid.is_none() {

@@ -20,23 +20,20 @@ pub use observe::{Processes, observe, processes};
 
 use crate::{
     admission::Admission,
+    converge::fences::{self, HostFences},
     events::{Events, Trends},
     host::{accounts::Account, clock},
+    probe::{Pids, Services, agreement},
     resend,
     store::{alone, offsets, state},
     supervise::{Supervisor, SupervisorError},
     sync::Cuts,
-    tasks::{
-        agreement,
-        fences::{self, HostFences},
-        probe::{Pids, Services},
-    },
 };
 use rocketmq_agent_domain::{
     desired::Desired,
     health::{
         self, recovery,
-        report::{HostReport, InstanceReport, State},
+        report::{HostReport, InstanceReport, OperationReport, State},
     },
     observed::{Observed, process::ProcessState},
     plan::{self, Blocked, Plan, Step, plan},
@@ -68,6 +65,8 @@ pub struct Channels {
     pub fenced: watch::Receiver<fences::Running>,
     /// Members that differ from the other one of their group, and how.
     pub agreement: watch::Receiver<agreement::Differ>,
+    /// The operations that run.
+    pub operations: watch::Receiver<Vec<OperationReport>>,
     /// Slaves to restart so that they cut their logs.
     pub cuts: Arc<Cuts>,
     /// Called whenever the loop makes progress, also within a pass. Each part of a pass ends soon, but a whole pass may
@@ -338,6 +337,7 @@ impl<S: Supervisor> Reconciler<S> {
             config: goal.config.clone(),
             instances,
             events: self.events.newest(),
+            operations: self.channels.operations.borrow_and_update().clone(),
         };
         (report, hung)
     }
@@ -356,6 +356,7 @@ impl<S: Supervisor> Reconciler<S> {
             Ok(()) = self.channels.agreement.changed() => {}
             Ok(()) = self.channels.rollout.changed() => {}
             Ok(()) = self.channels.fenced.changed() => {}
+            Ok(()) = self.channels.operations.changed() => {}
             () = time::sleep(pause) => {}
         }
     }

@@ -9,4 +9,5 @@ pub mod masters;
 pub mod remoting;
 pub mod tables;
 pub mod tls;
+pub mod unread;
 pub mod users;

@@ -24,14 +24,17 @@ const LONGEST: Duration = Duration::from_secs(30);
 type Written = BTreeMap<PathBuf, SystemTime>;
 
 /// Starts to sync these files of all brokers on this host, for as long as the agent runs.
-pub fn spawn(desired: watch::Receiver<Arc<Desired>>, account: Option<Account>) {
+pub fn spawn(mut desired: watch::Receiver<Arc<Desired>>, account: Option<Account>) {
     tokio::spawn(async move {
         let mut written = Written::new();
         loop {
-            let goal = Arc::clone(&desired.borrow());
+            let goal = Arc::clone(&desired.borrow_and_update());
             let stores = goal.instances.iter().filter_map(|instance| instance.launch.store.as_ref());
             let elected = stores.filter(|store| store.format == StoreFormat::Epochs).map(|store| store.root.clone());
             let roots: Vec<PathBuf> = elected.collect();
+            if roots.is_empty() && desired.changed().await.is_err() {
+                return;
+            }
             if !roots.is_empty() {
                 let before = written.clone();
                 match unprivileged::beside(account, LONGEST, move || sync(&roots, before)).await.and_then(|now| now) {

@@ -6,6 +6,7 @@ mod checkpoint;
 pub mod commit_log;
 pub mod copies;
 pub mod delivered;
+pub mod disk_gate;
 pub mod divergence;
 pub mod elected;
 pub mod exported;

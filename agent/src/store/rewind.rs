@@ -1,4 +1,4 @@
-//! The note that orders a master's consumers back to a fork. `tasks::rewind` carries it out.
+//! The note that orders a master's consumers back to a fork. `converge::rewind` carries it out.
 
 use super::{notes::Note, state::StoreError};
 use rocketmq_agent_domain::{

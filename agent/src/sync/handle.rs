@@ -8,6 +8,7 @@ use super::{
     state::View,
 };
 use bytes::Bytes;
+use futures_util::future::join_all;
 use rocketmq_agent_domain::{
     language::Text,
     register::{
@@ -156,6 +157,16 @@ impl Handle {
     /// The host did not answer.
     pub async fn ask_state(&self, host: &HostName) -> Result<HostState, LinkError> {
         Link::new(host.clone(), Arc::clone(&self.book)).state().await
+    }
+
+    /// Returns whether most config hosts answer. An agent proposes nothing without them: its attempt would keep a person's
+    /// override out.
+    pub async fn has_majority(&self) -> bool {
+        let view = Arc::clone(&self.view.borrow());
+        let Some(held) = view.held.as_ref().filter(|_| view.source.is_none()) else { return true };
+        let voters = held.document().config_hosts();
+        let answers = voters.iter().map(async |host| host == self.book.me() || self.ask_state(host).await.is_ok());
+        join_all(answers).await.into_iter().filter(|answers| *answers).count() * 2 > voters.len()
     }
 
     /// Returns the held document encoded as the message for other hosts.

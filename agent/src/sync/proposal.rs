@@ -6,14 +6,21 @@ use crate::config::{
     cluster::{Applied, AppliedError, Cluster, ClusterError},
 };
 use rocketmq_agent_domain::{
-    operations::membership::{Operation, OperationError},
-    placement::lineage::{MovedMaster, keeps_masters},
+    operations::{
+        membership::{Operation, OperationError},
+        precedence::intents_after,
+        step::Edit,
+    },
+    placement::{
+        Placement,
+        lineage::{MovedMaster, keeps_masters},
+    },
     register::{
         Entry,
-        document::{Change, Content, Document, DocumentError, LONGEST, Trial, config_hosts},
+        document::{Change, Content, Document, DocumentError, LONGEST, Trial, config_hosts, intent::Intent},
     },
     topology::Topology,
-    vocabulary::{ClusterName, HostName, Timestamp},
+    vocabulary::{ClusterName, HostName},
 };
 use serde::{Deserialize, Serialize};
 use std::{collections::BTreeSet, path::Path};
@@ -63,7 +70,14 @@ pub enum ProposalError {
 /// Returns the content of a cluster's first document.
 pub fn content(cluster: Cluster) -> Content {
     let config_hosts = config_hosts(&cluster.topology);
-    Content { text: cluster.text, placement: cluster.placement, config_hosts, paused: None, trial: None }
+    Content {
+        text: cluster.text,
+        placement: cluster.placement,
+        config_hosts,
+        paused: None,
+        trial: None,
+        intents: Vec::new(),
+    }
 }
 
 /// Returns a cluster's first document. Instances that this host already knows keep their placement.
@@ -109,7 +123,7 @@ pub fn after(held: &Entry, operation: &Operation) -> Result<Cluster, ProposalErr
     Ok(Cluster::from_text(path, text, Some(&placement))?)
 }
 
-/// Returns the document of a change. With `until`, the change must be confirmed by then.
+/// Returns the document of a change, with its trial and intents.
 ///
 /// # Errors
 /// No host would be left to vote, or the file is longer than a document may be.
@@ -117,7 +131,7 @@ pub fn document(
     held: &Entry,
     cluster: Cluster,
     voters: &Voters,
-    until: Option<Timestamp>,
+    (trial, intents): (Option<Trial>, Vec<Intent>),
     change: Change,
 ) -> Result<Document, ProposalError> {
     let document = held.document();
@@ -126,7 +140,8 @@ pub fn document(
         text: cluster.text,
         placement: cluster.placement,
         paused: document.paused().cloned(),
-        trial: until.map(|until| Trial { until, back_to: document.hash() }),
+        trial,
+        intents,
     };
     Ok(match voters.without.is_empty() {
         true => document.next(content, change)?,
@@ -134,23 +149,12 @@ pub fn document(
     })
 }
 
-/// Returns the held document's content, unchanged.
-fn as_held(document: &Document) -> Content {
-    Content {
-        text: document.text().to_owned(),
-        placement: document.placement().clone(),
-        config_hosts: document.config_hosts().clone(),
-        paused: document.paused().cloned(),
-        trial: document.trial(),
-    }
-}
-
 /// Returns the document that pauses or resumes the roll-out. While it is paused, no agent restarts or stops anything.
 ///
 /// # Errors
 /// The document would be too long.
 pub fn pausing(held: &Entry, pauses: bool, change: Change) -> Result<Document, ProposalError> {
-    let content = Content { paused: pauses.then(|| change.clone()), ..as_held(held.document()) };
+    let content = Content { paused: pauses.then(|| change.clone()), ..held.document().content() };
     Ok(held.document().next(content, change)?)
 }
 
@@ -159,7 +163,7 @@ pub fn pausing(held: &Entry, pauses: bool, change: Change) -> Result<Document, P
 /// # Errors
 /// The document would be too long.
 pub fn confirming(held: &Entry, change: Change) -> Result<Document, ProposalError> {
-    Ok(held.document().next(Content { trial: None, ..as_held(held.document()) }, change)?)
+    Ok(held.document().next(Content { trial: None, ..held.document().content() }, change)?)
 }
 
 /// Returns the document that reverts a change that nobody confirmed.
@@ -169,12 +173,15 @@ pub fn confirming(held: &Entry, change: Change) -> Result<Document, ProposalErro
 pub fn reverting(held: &Entry, before: &Document, change: Change) -> Result<Document, ProposalError> {
     let path = Path::new("cluster.toml");
     let cluster = Cluster::from_text(path, before.text().to_owned(), Some(before.placement()))?;
+    // A drain or a removal may have ended during the trial.
+    let Placement { drained, retiring, .. } = held.document().placement().clone();
     let content = Content {
         config_hosts: config_hosts_after(held.document(), &cluster.topology, &Voters::default())?,
         text: cluster.text,
-        placement: before.placement().clone(),
-        paused: held.document().paused().cloned(),
+        placement: Placement { drained, retiring, ..before.placement().clone() },
         trial: None,
+        intents: intents_after(held.document(), &Edit::File(before.text().to_owned(), None)),
+        ..held.document().content()
     };
     Ok(held.document().next(content, change)?)
 }

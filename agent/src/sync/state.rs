@@ -10,6 +10,7 @@ use rocketmq_agent_domain::{
             Document, Mark,
             lines::{Difference, differences},
         },
+        protocol::Protocol,
     },
     vocabulary::{self, Boot, HostName, Line},
 };
@@ -52,6 +53,9 @@ pub struct HostState {
     pub standing: Line,
     /// Its problems, one per line.
     pub remarks: Vec<Line>,
+    /// An agent before protocol 4 names none: see [`HostState::protocol`].
+    #[serde(default)]
+    pub protocol: Option<Protocol>,
     /// Whether it can read documents that record promotions of groups.
     #[serde(default)]
     pub timelines: bool,
@@ -61,6 +65,13 @@ pub struct HostState {
     /// Its present boot. An older agent names none, and cannot read a drain that ends at the next one.
     #[serde(default)]
     pub boot: Option<Boot>,
+}
+
+impl HostState {
+    /// Returns which documents its agent can read.
+    pub fn protocol(&self) -> Protocol {
+        self.protocol.unwrap_or(Protocol::of_signs([self.timelines, self.fences, self.boot.is_some()]))
+    }
 }
 
 impl View {
@@ -104,6 +115,7 @@ impl View {
             runs,
             standing: standing.into(),
             remarks: self.remarks.iter().cloned().map(Line::from).collect(),
+            protocol: Some(Protocol::OWN),
             timelines: true,
             fences: true,
             boot: BOOT.clone(),

@@ -60,7 +60,15 @@ fn first(text: &str) -> Document {
     let topology = topology::read(text).unwrap();
     let placement = place(&topology, None).unwrap();
     let config_hosts = config_hosts(&topology);
-    Document::first(Content { text: text.to_owned(), placement, config_hosts, paused: None, trial: None }).unwrap()
+    Document::first(Content {
+        text: text.to_owned(),
+        placement,
+        config_hosts,
+        paused: None,
+        trial: None,
+        intents: Vec::new(),
+    })
+    .unwrap()
 }
 
 fn next(held: &Entry, text: &str, message: &str) -> Document {
@@ -69,7 +77,10 @@ fn next(held: &Entry, text: &str, message: &str) -> Document {
     let config_hosts = config_hosts(&topology::read(text).unwrap());
     let placement = Placement::clone(held.document().placement());
     held.document()
-        .next(Content { text: text.to_owned(), placement, config_hosts, paused: None, trial: None }, change)
+        .next(
+            Content { text: text.to_owned(), placement, config_hosts, paused: None, trial: None, intents: Vec::new() },
+            change,
+        )
         .unwrap()
 }
 

@@ -30,9 +30,9 @@ findings! {
         "启动 {host} 上的 agent。如果那台主机已经丢失：`rocketmq-agent start {instance} --accept-loss`";
     WAITS_FOR_NEW_MASTER: "waits-for-new-master",
         "its group continues from the store on host {host}, where no master runs yet‹ ({why})›",
-        "run `rocketmq-agent explain` on {host} to see why"
+        "run `rocketmq-agent explain` on {host} to see why. If that host is lost: `rocketmq-agent group promote {instance} --accept-stale`"
         => "它的组从主机 {host} 上的存储继续，而那里还没有主节点‹：{why}›",
-        "查看原因：在 {host} 上运行 `rocketmq-agent explain`";
+        "查看原因：在 {host} 上运行 `rocketmq-agent explain`。如果那台主机已经丢失：`rocketmq-agent group promote {instance} --accept-stale`";
     PROMOTED: "promoted",
         "it was promoted to master of its group and accepts sends from {time} on; consumers that are ahead of it move back first",
         ""

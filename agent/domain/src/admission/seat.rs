@@ -116,7 +116,14 @@ mod tests {
         let text = format!("[cluster]\nmode = \"2m-2s-sync\"\n[rocketmq]\nversion = \"5.5.0\"\n{hosts}{more}");
         let topology = topology::read(&text).unwrap();
         let placement = place(&topology, None).unwrap();
-        Content { config_hosts: config_hosts(&topology), text, placement, paused: None, trial: None }
+        Content {
+            config_hosts: config_hosts(&topology),
+            text,
+            placement,
+            paused: None,
+            trial: None,
+            intents: Vec::new(),
+        }
     }
 
     fn name<T: std::str::FromStr<Err: std::fmt::Debug>>(name: &str) -> T {

@@ -2,12 +2,13 @@
 
 use super::{edit, rename::edited};
 use crate::vocabulary::{BrokerName, Version};
+use serde::{Deserialize, Serialize};
 use toml::de::DeTable;
 
 const KEYS: [&str; 3] = ["version", "source", "sha512"];
 
 /// A release as the section `[rocketmq]` names it.
-#[derive(Debug, Clone, PartialEq, Eq)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct NamedRelease {
     /// `version`
     pub version: Version,

@@ -1,6 +1,6 @@
 //! Lists the findings of all modules, for documents and tests.
 
-use crate::{admission, health, messages::Finding, observed, plan, resend, rollout};
+use crate::{admission, health, messages::Finding, observed, operations, plan, resend, rollout};
 
 /// Returns every finding of every module.
 pub fn all() -> impl Iterator<Item = &'static Finding> {
@@ -8,6 +8,7 @@ pub fn all() -> impl Iterator<Item = &'static Finding> {
         admission::finding::ALL,
         observed::finding::ALL,
         observed::ended::finding::ALL,
+        operations::finding::ALL,
         plan::finding::ALL,
         resend::finding::ALL,
         rollout::finding::ALL,
@@ -54,7 +55,7 @@ mod tests {
     /// Rules of the cluster file are problems with a line number, not causes.
     #[test]
     fn every_id_of_reasons_and_warnings_is_explained() {
-        let explained = meaning::CHAPTERS.iter().take(5).flat_map(|it| it.meanings);
+        let explained = meaning::CHAPTERS.iter().take(6).flat_map(|it| it.meanings);
         let explained: BTreeSet<&str> = explained.map(|meaning| meaning.id).collect();
         let found: BTreeSet<&str> = all().map(|finding| finding.id).collect();
         assert_eq!(found, explained);

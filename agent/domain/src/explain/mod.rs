@@ -89,6 +89,10 @@ pub fn cluster(report: &ClusterReport) -> Vec<Point> {
             _ => points.push(of_silent_host(view)),
         }
     }
+    points.extend(report.operations().into_iter().map(|it| {
+        let what = text!("operation {}: {}", "操作 {}：{}", it.name, it.waits.what).into();
+        Point::new(Weight::Waits, None, None, &Cause { what, ..it.waits.clone() }, Some(it.waits_since))
+    }));
     let holes = report.vulnerabilities.iter();
     points.extend(holes.map(|hole| Point::of_cluster(Weight::Notice, "known-vulnerability", hole)));
     // The sort is stable, so equally severe problems stay in the order of the file.

@@ -3,7 +3,7 @@
 
 use super::{
     finding,
-    report::{HostReport, HostView, in_words},
+    report::{HostReport, HostView, InstanceReport, OperationReport, in_words},
     verdict::{self, Verdict},
 };
 use crate::{
@@ -72,6 +72,38 @@ impl ClusterReport {
     pub(crate) fn found(&self) -> Vec<Cause> {
         let own = self.hosts.iter().find(|view| view.host == self.seen_from).and_then(|view| view.report.as_ref());
         found(own, &self.hosts)
+    }
+
+    /// Returns the report of a host, if its agent answers.
+    pub fn of_host(&self, host: &HostName) -> Option<&HostReport> {
+        self.hosts.iter().find(|view| view.host == *host && view.unknown_since.is_none())?.report.as_ref()
+    }
+
+    /// Returns what a host reports about an instance or about its member of a group, if the host answers.
+    pub fn instance(&self, name: &str, host: &HostName) -> Option<&InstanceReport> {
+        self.of_host(host)?.instances.iter().find(|it| it.instance.as_str() == name)
+    }
+
+    /// Returns the hosts whose agents do not answer.
+    pub fn silent(&self) -> impl Iterator<Item = &HostName> {
+        self.hosts.iter().filter(|view| view.unknown_since.is_some() || view.report.is_none()).map(|view| &view.host)
+    }
+
+    /// Returns the last known instances of RocketMQ itself on all hosts.
+    pub fn instances(&self) -> impl Iterator<Item = (&HostName, &InstanceReport)> {
+        let reports = self.hosts.iter().filter_map(|view| view.report.as_ref());
+        let all = reports.flat_map(|report| report.instances.iter().map(|it| (&report.host, it)));
+        all.filter(|(_, it)| !it.role.is_jar())
+    }
+
+    /// Returns each operation once, as this host sees it if it does.
+    pub fn operations(&self) -> Vec<&OperationReport> {
+        let others = self.hosts.iter().filter(|view| view.unknown_since.is_none()).filter_map(|it| it.report.as_ref());
+        let mut all: Vec<_> =
+            self.of_host(&self.seen_from).into_iter().chain(others).flat_map(|it| &it.operations).collect();
+        all.sort_by_key(|it| &*it.name);
+        all.dedup_by_key(|it| it.name.clone());
+        all
     }
 
     /// Builds the report from the hosts' views.

@@ -1,6 +1,7 @@
 //! Reports the instances of a drained host: they run, but clients must not use them. Decides when such a host is back.
 
 use super::{
+    cluster::ClusterReport,
     facts::ServiceFacts,
     finding::{DRAIN_OVERDUE, DRAINED, FENCE_PENDING, GROUP_LEAVES, NEW_MASTER, READ_ONLY},
     report::{HostReport, InstanceReport, State},
@@ -55,13 +56,15 @@ pub fn could_serve(report: &InstanceReport) -> bool {
         && report.reasons.iter().all(|cause| DRAINED.is(cause) || NEW_MASTER.is(cause) || READ_ONLY.is(cause))
 }
 
-/// Returns an instance of a drained host that could not serve yet; `None` if the drain may end.
-pub fn late<'r>(placement: &Placement, report: &'r HostReport) -> Option<&'r InstanceReport> {
-    // A group is never whole while another drained host has a member. Two such hosts would wait for each other.
-    let is_away = |other: &HostName| *other != report.host && placement.drained.contains_key(other);
+/// Returns an instance of a drained host that could not serve yet; `None` if a person may end the drain.
+pub fn late<'r>(placement: &Placement, report: &'r HostReport, all: &ClusterReport) -> Option<&'r InstanceReport> {
+    // A group is never whole while a silent or another drained host has a member. The wait would not end.
+    let is_away = |other: &HostName| {
+        *other != report.host && (placement.drained.contains_key(other) || all.of_host(other).is_none())
+    };
     report.instances.iter().find(|it| {
         let mut members = placement.brokers.iter().filter(|seat| seat.group.as_str() == it.instance.as_str());
-        !(could_serve(it) || it.answers && members.any(|seat| is_away(&seat.host)))
+        !(could_serve(it) || members.any(|seat| is_away(&seat.host)))
     })
 }
 

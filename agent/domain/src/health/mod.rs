@@ -22,6 +22,7 @@ pub mod namesrv;
 pub mod permission;
 mod pressure;
 mod proxy;
+pub mod quiescence;
 pub mod recovery;
 mod registration;
 pub mod report;

@@ -7,7 +7,7 @@ use crate::{
     language::Text,
     messages::Finding,
     plan::Blocked,
-    register::document::Change,
+    register::{document::Change, protocol::Protocol},
     topology::Mode,
     vocabulary::{Boot, Cause, HostName, InstanceName, Line, Role, Timestamp, Version},
 };
@@ -91,7 +91,7 @@ pub struct InstanceReport {
     /// since its host lost power.
     #[serde(default)]
     pub in_sync_at: Option<Timestamp>,
-    /// For a slave: the timeline of its group that its store belongs to. Unknown in the report of an older agent.
+    /// For a master or slave: the timeline of its group that its store belongs to. Unknown in the report of an older agent.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub timeline: Option<u64>,
     /// For a master that may acknowledge sends without its slave: whether it does so now.
@@ -185,6 +185,8 @@ pub struct ConfigReport {
     pub paused: Option<Change>,
     /// The deadline for confirming the document; `None` if it needs no confirmation.
     pub confirm_until: Option<Timestamp>,
+    /// An upgrade runs, which confirms or reverts its own trials.
+    pub is_upgrading: bool,
     /// The host's state in config sync, in words.
     pub standing: Line,
     /// Remarks for the operator, for example that an edit was not applied.
@@ -195,6 +197,8 @@ pub struct ConfigReport {
     pub voters: Option<u64>,
     /// This host is one of them, and votes now.
     pub votes: bool,
+    /// Which documents its agent can read. An agent before protocol 4 tells that by the next three fields only.
+    pub protocol: Option<Protocol>,
     /// Its agent can read documents of groups that had promotions.
     #[serde(default)]
     pub timelines: bool,
@@ -206,6 +210,22 @@ pub struct ConfigReport {
     /// This host has webhooks that get a message when the state of the cluster changes.
     #[serde(default)]
     pub notifies: bool,
+}
+
+/// An operation that runs, as one agent sees it.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct OperationReport {
+    /// Such as `drain-vm2`.
+    pub name: Line,
+    /// Who asked for it; `None` if this host does not hold the document that tells.
+    pub author: Option<Line>,
+    /// The host on which they asked.
+    pub asked_on: Option<HostName>,
+    pub asked_at: Option<Timestamp>,
+    /// What it waits for, and the way out.
+    pub waits: Cause,
+    /// When this agent first saw it wait for that.
+    pub waits_since: Timestamp,
 }
 
 /// Something that happened on a host, for people.
@@ -257,6 +277,9 @@ pub struct HostReport {
     /// What happened last, oldest first. An older agent tells nothing.
     #[serde(default)]
     pub events: Vec<Event>,
+    /// The operations that its agent carries out or watches.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub operations: Vec<OperationReport>,
 }
 
 impl HostReport {

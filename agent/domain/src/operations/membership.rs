@@ -123,7 +123,8 @@ impl Operation {
             }
             Self::Undrain { host } => Ok((text.to_owned(), placement.undrain(host)?)),
             Self::Promote { group, to, is_lost } => {
-                Ok((text.to_owned(), placement.promote(group, to.as_ref(), *is_lost)?))
+                let next = placement.promote(group, to.as_ref(), *is_lost)?;
+                Ok((text.to_owned(), if *is_lost { with_heirs_undrained(placement, next) } else { next }))
             }
             Self::Replace { lost, by, address, heirs } => {
                 let host = topology.host(lost).ok_or_else(|| OperationError::UnknownHost(lost.clone()))?;
@@ -133,7 +134,7 @@ impl Operation {
                 if lost != by && host.public_address != host.address {
                     return Err(OperationError::PublicAddress(lost.clone()));
                 }
-                let placement = placement.replace(lost, by, heirs)?;
+                let placement = with_heirs_undrained(placement, placement.replace(lost, by, heirs)?);
                 let text = if lost == by && *address == Address::Ip(host.address) {
                     text.to_owned()
                 } else {
@@ -144,6 +145,13 @@ impl Operation {
             }
         }
     }
+}
+
+/// Ends the drains of hosts that take over from a lost one. Their masters would take no sends.
+fn with_heirs_undrained(before: &Placement, mut after: Placement) -> Placement {
+    let heirs: Vec<HostName> = promotions(before, &after).map(|(_, timeline)| timeline.from.clone()).collect();
+    after.drained.retain(|host, _| !heirs.contains(host));
+    after
 }
 
 /// Returns the groups that got another master in a change, each with its new timeline.

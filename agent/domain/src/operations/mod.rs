@@ -1,8 +1,23 @@
 //! New clusters, changes of a cluster's hosts, and of the masters of its groups.
+//!
+//! What a person asks for is in the committed document ([`running`]). Every agent calls [`step`] with that document and
+//! the hosts' reports, and does its own part of the answer. No step is recorded that the state can tell.
 
 pub mod balance;
+mod drain;
+pub mod finding;
 pub mod import;
 pub mod membership;
+mod moves;
 pub mod outline;
+pub mod phases;
+pub mod precedence;
+pub mod progress;
 pub mod removal;
+mod retirement;
+pub mod running;
+pub mod step;
+#[cfg(test)]
+mod tests;
+pub mod upgrade;
 pub mod waiver;

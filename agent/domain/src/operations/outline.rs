@@ -15,6 +15,8 @@ const HEAD: &str = "\
 # docs/cluster-file.md describes every key.
 ";
 
+const ROLLOUT: &str = "\n[rollout]\nrestart = \"auto\"  # a change restarts the instances one after the other\n";
+
 /// A new cluster.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Outline {
@@ -49,7 +51,7 @@ impl Outline {
         let base_dir = base_dir.iter().map(|folder| format!("base_dir = {}\n", quoted(&folder.to_string_lossy())));
         let base_dir: String = base_dir.collect();
         let mut text = format!(
-            "{HEAD}\n[cluster]\nname = {name}\nmode = \"{mode}\"  # {}\n{base_dir}\n[rocketmq]\nversion = \"{version}\"\nsource = {source}\n",
+            "{HEAD}\n[cluster]\nname = {name}\nmode = \"{mode}\"  # {}\n{base_dir}\n[rocketmq]\nversion = \"{version}\"\nsource = {source}\n{ROLLOUT}",
             meaning(*mode)
         );
         if *port_offset > 0 {
@@ -166,6 +168,9 @@ mode = \"2m-2s-sync\"  # each master has a slave on the next host; a send waits 
 [rocketmq]
 version = \"5.5.0\"
 source = \"/opt/dist/rocketmq-all-5.5.0-bin-release.zip\"
+
+[rollout]
+restart = \"auto\"  # a change restarts the instances one after the other
 
 [[host]]
 name = \"vm1\"

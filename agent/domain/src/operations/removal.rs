@@ -254,6 +254,7 @@ mod tests {
             config: Default::default(),
             instances: instances.collect(),
             events: Vec::new(),
+            operations: Vec::new(),
         };
         [(vm2.host, Fact::Known(report))].into()
     }

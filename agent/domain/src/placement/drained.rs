@@ -20,6 +20,21 @@ pub struct Drained {
     pub boot: Option<Boot>,
 }
 
+/// The id of a boot that no host has.
+const NO_BOOT: &str = "undrain";
+
+impl Drained {
+    /// Returns the same drain, which ends as soon as the host is in sync. Every boot is later than the one that it names,
+    /// so agents of protocol 3 end it too.
+    pub fn ending(&self) -> Self {
+        Self { boot: Some(Boot { id: NO_BOOT.to_owned(), first_process: None }), ..self.clone() }
+    }
+
+    pub fn is_ending(&self) -> bool {
+        self.boot.as_ref().is_some_and(|boot| boot.id == NO_BOOT)
+    }
+}
+
 /// Why a host cannot be drained or undrained.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum NotDrained {

@@ -28,7 +28,8 @@ impl Placement {
         self.members(group).next().ok_or_else(|| NotRetired::Unknown(group.clone()))?;
         self.master(group).ok_or_else(|| NotRetired::Elected(group.clone()))?;
         let serves = |other: &BrokerName| other != group && !self.retiring.contains_key(other);
-        if !self.brokers.iter().any(|seat| seat.broker_id == MASTER_ID && serves(&seat.group)) {
+        let mut masters = self.brokers.iter().filter(|seat| seat.broker_id == MASTER_ID);
+        if !masters.any(|seat| serves(&seat.group) && !self.drained.contains_key(&seat.host)) {
             return Err(NotRetired::Last(group.clone()));
         }
         let mut next = self.clone();

@@ -16,6 +16,7 @@ mod job;
 mod judgement;
 mod message;
 mod proposer;
+pub mod protocol;
 mod quorum;
 mod standing;
 mod vote;

@@ -16,7 +16,14 @@ fn names(indices: &[usize]) -> BTreeSet<HostName> {
 
 fn content(text: &str, config: &[usize]) -> Content {
     let placement = Placement::default();
-    Content { text: text.to_owned(), placement, config_hosts: names(config), paused: None, trial: None }
+    Content {
+        text: text.to_owned(),
+        placement,
+        config_hosts: names(config),
+        paused: None,
+        trial: None,
+        intents: Vec::new(),
+    }
 }
 
 fn change() -> Change {

@@ -11,6 +11,7 @@ use crate::{
         fence::Fence,
         in_sync::Lag,
         permission,
+        quiescence::Clients,
         report::InstanceReport,
         turn::{Phase, Verb},
     },
@@ -19,12 +20,6 @@ use crate::{
 };
 use std::time::Duration;
 
-/// Clients ask for routes every 30 s (`pollNameServerInterval`, 4.7.0-5.5.0 `ClientConfig`).
-pub const ROUTES_AGE: Duration = Duration::from_secs(35);
-/// A master counts as drained after this long without a new message.
-pub const STILL: Duration = Duration::from_secs(6);
-/// A master with delayed or retry messages may never stand still. Its clients get time for two new routes instead.
-pub const WITH_BACKLOG: Duration = ROUTES_AGE.saturating_mul(2);
 /// The longest drain. A client that still sends by then does not ask for routes.
 const LONGEST_DRAIN: Duration = Duration::from_secs(300);
 /// The agent repeats its request for another master after this time.
@@ -32,8 +27,6 @@ const ELECTION: Duration = Duration::from_secs(20);
 /// After a change of the master, the others are in sync again within seconds. If it takes longer than this, the
 /// operator must look.
 const LONGEST_HANDOVER: Duration = Duration::from_secs(180);
-/// The figure for all messages that a broker has stored today.
-pub const PUTS: &str = "rocketmq_brokeruntime_msg_put_total_today_now";
 
 /// Waits until a master has lost its write permission, and until clients no longer send to it.
 pub(super) fn drain(mut record: Record, seen: &InstanceReport, facts: &Facts<'_>) -> Next {
@@ -47,12 +40,11 @@ pub(super) fn drain(mut record: Record, seen: &InstanceReport, facts: &Facts<'_>
             return (Some(record), Act::Nothing, Some(health::finding::CONFIG_UNKNOWN.with(&[("why", why)])));
         }
     }
-    count_puts(&mut record, seen, facts);
-    let drained = facts.now.since(record.since);
-    let is_still = record.puts.is_some_and(|(_, since)| facts.now.since(since) >= STILL);
-    let waits = if drained < ROUTES_AGE {
+    record.puts.count(seen, facts.now);
+    let clients = record.puts.clients(record.since, facts.has_backlog, facts.now);
+    let waits = if clients == Clients::Routed {
         finding::DRAINING_ROUTES
-    } else if !is_still && drained < if facts.has_backlog { WITH_BACKLOG } else { LONGEST_DRAIN } {
+    } else if clients == Clients::Sending && facts.now.since(record.since) < LONGEST_DRAIN {
         finding::DRAINING_SENDS
     } else if !seen.lag.is_some_and(Lag::is_zero) {
         finding::DRAINING_SLAVE
@@ -66,16 +58,6 @@ pub(super) fn drain(mut record: Record, seen: &InstanceReport, facts: &Facts<'_>
         return (Some(record.to(next, facts.now)), Act::Nothing, None);
     };
     (Some(record), Act::Nothing, Some(waits.with(&[])))
-}
-
-/// Notes since when a master has stored no message.
-pub(super) fn count_puts(record: &mut Record, seen: &InstanceReport, facts: &Facts<'_>) {
-    let puts = seen.figures.get(PUTS).copied();
-    record.puts = match (record.puts, puts) {
-        (Some((before, since)), Some(now)) if before == now => Some((before, since)),
-        (_, Some(now)) => Some((now, facts.now)),
-        (_, None) => None,
-    };
 }
 
 /// Has another master elected, and waits until all members of the group are in sync again. A master that was drained

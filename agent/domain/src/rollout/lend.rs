@@ -6,7 +6,7 @@
 
 use super::{
     Seat,
-    drain::{WITH_BACKLOG, count_puts, drain},
+    drain::drain,
     finding,
     gate::{host_obstacle, instance_of, obstacle},
     record::{Act, Facts, Next, Record},
@@ -14,6 +14,7 @@ use super::{
 use crate::{
     health::{
         in_sync::Lag,
+        quiescence::WITH_BACKLOG,
         report::{HostReport, HostView, InstanceReport, State},
         turn::{Phase, Turn, Verb},
     },
@@ -83,7 +84,7 @@ pub(super) fn go_on(mut record: Record, seen: &InstanceReport, facts: &Facts<'_>
             drain(record, seen, facts)
         }
         Phase::Drained if is_same_process && !is_late && !may_write(slave, seen) => {
-            count_puts(&mut record, seen, facts);
+            record.puts.count(seen, facts.now);
             (Some(record), Act::Nothing, Some(finding::DRAINING_LENT.with(&[])))
         }
         Phase::Drained if is_same_process && slave == Slave::Rests && may_follow(&record, seen, facts) => {

@@ -12,7 +12,6 @@ mod lend;
 mod record;
 mod step;
 
-pub use drain::{PUTS, ROUTES_AGE, STILL, WITH_BACKLOG};
 pub use gate::{Seat, in_turn, obstacle, order};
 pub use lend::{asks, borrowers};
 pub use record::{Act, Facts, Record, StepResult};
@@ -116,4 +115,4 @@ pub fn endpoints(desired: &Desired) -> BTreeMap<InstanceName, (SocketAddr, Strin
 }
 
 #[cfg(test)]
-mod tests;
+pub(crate) mod tests;

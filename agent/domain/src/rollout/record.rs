@@ -4,6 +4,7 @@ use super::{Seat, Wish};
 use crate::{
     cluster_file::choices::Restart,
     health::{
+        quiescence::Puts,
         report::{HostReport, HostView, InstanceReport},
         turn::{Phase, Turn, Verb},
     },
@@ -31,9 +32,8 @@ pub struct Record {
     pub phase: Phase,
     /// When this phase began.
     pub since: Timestamp,
-    /// The number of messages it had stored, and since when that number has not changed.
     #[serde(skip)]
-    pub puts: Option<(f64, Timestamp)>,
+    pub puts: Puts,
     /// When the agent last asked for another master.
     #[serde(skip)]
     pub asked: Option<Timestamp>,
@@ -41,7 +41,7 @@ pub struct Record {
 
 impl Record {
     pub(super) fn to(self, phase: Phase, now: Timestamp) -> Self {
-        Self { phase, since: now, puts: None, asked: None, ..self }
+        Self { phase, since: now, puts: Puts::default(), asked: None, ..self }
     }
 }
 

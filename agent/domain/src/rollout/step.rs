@@ -11,6 +11,7 @@ use super::{
 };
 use crate::{
     health::{
+        quiescence::Puts,
         report::State,
         turn::{Phase, Turn, Verb},
     },
@@ -32,7 +33,7 @@ pub fn resumed(record: Record) -> Option<Record> {
         (Phase::HandingOver, _) => Phase::Restoring,
         (phase, _) => phase,
     };
-    Some(Record { phase, puts: None, asked: None, ..record })
+    Some(Record { phase, puts: Puts::default(), asked: None, ..record })
 }
 
 /// Takes one step. A turn that has not changed since `before` keeps its `since`.
@@ -63,7 +64,8 @@ pub fn step(record: Option<Record>, facts: &Facts<'_>, before: &BTreeMap<Instanc
     let waiting = wished(&turns);
     let lent = facts.order.iter().find(|seat| lend::is_due(seat, facts)).map(|seat| (seat, Verb::Lend));
     let (record, act, waits) = match (record, lent.or(first)) {
-        (Some(record), _) => go_on(record, facts),
+        // The clock may have been set back.
+        (Some(record), _) => go_on(Record { since: record.since.min(facts.now), ..record }, facts),
         (None, Some((seat, verb))) => (announce(seat, verb, facts), Act::Nothing, None),
         (None, None) => (None, Act::Nothing, None),
     };
@@ -90,7 +92,7 @@ fn announce(seat: &Seat, verb: Verb, facts: &Facts<'_>) -> Option<Record> {
         pid,
         phase,
         since,
-        puts: None,
+        puts: Puts::default(),
         asked: None,
     })
 }
@@ -149,7 +151,7 @@ fn go_on(record: Record, facts: &Facts<'_>) -> Next {
                 (Some(record).filter(|_| !is_late), Act::Nothing, Some(waits))
             }
         },
-        // The operator's command commits the promotion now. If it was interrupted, the master serves again.
+        // The operation commits the promotion now. If it cannot, the master serves again.
         Phase::Drained if is_same_process && facts.now.since(record.since) <= LONGEST_ORDER => {
             (Some(record), Act::Nothing, None)
         }

@@ -3,7 +3,7 @@
 
 mod by_hand;
 mod lent;
-mod world;
+pub(crate) mod world;
 
 use super::*;
 use crate::{

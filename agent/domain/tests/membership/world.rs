@@ -82,7 +82,7 @@ impl World {
         let topology = read(&text).unwrap();
         let placement = place(&topology, None).unwrap();
         let config_hosts = config_hosts(&topology);
-        let content = Content { text, placement, config_hosts, paused: None, trial: None };
+        let content = Content { text, placement, config_hosts, paused: None, trial: None, intents: Vec::new() };
         let newest = Entry::seatless(Document::first(content).unwrap());
         let mut world = Self {
             nodes: BTreeMap::new(),
@@ -143,7 +143,7 @@ impl World {
             return false;
         }
         let change = Change { author: "a".into(), host: name(1), time: Timestamp(0), message: what.into() };
-        let content = Content { text, placement, config_hosts: next, paused: None, trial: None };
+        let content = Content { text, placement, config_hosts: next, paused: None, trial: None, intents: Vec::new() };
         let next = match left_out {
             Some(host) => document.next_without([host].into(), None, content, change),
             None => document.next(content, change),

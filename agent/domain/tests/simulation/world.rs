@@ -86,7 +86,14 @@ pub fn host(index: usize) -> HostName {
 }
 
 pub fn content(text: &str, config_hosts: BTreeSet<HostName>) -> Content {
-    Content { text: text.to_owned(), placement: Placement::default(), config_hosts, paused: None, trial: None }
+    Content {
+        text: text.to_owned(),
+        placement: Placement::default(),
+        config_hosts,
+        paused: None,
+        trial: None,
+        intents: Vec::new(),
+    }
 }
 
 pub fn change(author: &HostName, message: &str) -> Change {

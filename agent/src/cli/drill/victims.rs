@@ -3,7 +3,7 @@
 use crate::{
     cli::{orders, status},
     control::Client,
-    tasks::rollout::ByHand,
+    rollout::ByHand,
 };
 use anyhow::{Context, bail};
 use rocketmq_agent_domain::{

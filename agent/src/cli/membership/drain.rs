@@ -1,48 +1,40 @@
 //! `host drain` and `host undrain`: let a host be switched off for a while without any client noticing.
 
-use super::{
-    Drain, Planned,
-    committed::{Committed, newest},
-};
+use super::Drain;
 use crate::{
     cli::{
+        audited::Audited,
         exit_code,
         language::{complain, say},
-        status, unread,
+        operation::{Committed, Planned, Verdict},
     },
+    config::settings::Settings,
     host::clock,
-    rocketmq::backlog,
+    operations::undrain,
+    rocketmq::unread,
 };
 use anyhow::bail;
 use rocketmq_agent_domain::{
     cluster_file::choices::SyncPolicy,
     health::{
-        cluster::ClusterReport,
         drained::late,
-        finding::{DRAINED, FENCE_PENDING},
+        fence::Fence,
         report::{HostView, InstanceReport},
     },
-    language::Text,
-    operations::membership::{Operation, OperationError},
+    operations::{
+        finding,
+        membership::{Operation, OperationError},
+        precedence::interruptions,
+    },
     placement::{
         MASTER_ID,
         drained::{Drained, NotDrained},
     },
     register::document::Document,
-    rollout::{PUTS, ROUTES_AGE, STILL, WITH_BACKLOG},
     topology::Topology,
-    vocabulary::{Boot, BrokerName, HostName, Span},
+    vocabulary::{Boot, HostName, Span},
 };
-use std::{
-    collections::BTreeMap,
-    process::ExitCode,
-    time::{Duration, Instant},
-};
-use tokio::time::sleep;
-
-const BETWEEN: Duration = Duration::from_secs(1);
-/// How long the commands wait for clients to leave, and for a host to return.
-const PATIENCE: Duration = Duration::from_secs(300);
+use std::process::ExitCode;
 
 impl Committed {
     /// Sends clients elsewhere, and says when the host can be switched off.
@@ -50,17 +42,20 @@ impl Committed {
         let Drain { host, duration, accept_outage, force, keep, how } = drain;
         let (document, topology) = (self.held.document().clone(), self.topology()?);
         let until = duration.map(|Span(duration)| clock::now() + duration);
-        let boot = self.boot(&host).await?.filter(|_| !keep);
+        let boot = self.boot(&host).filter(|_| !keep);
         let end = match boot {
             Some(_) => text!(
-                "{host} serves again by itself when it has booted and is in sync. If you boot it more than once, use --keep. Older agents cannot read such a drain",
-                "{host} 重新启动并同步之后会自动恢复服务。如果要启动不止一次，请用 --keep。较旧的 agent 读不懂这样的维护"
+                "{host} serves again by itself when it has booted and is in sync. If you boot it more than once, use --keep",
+                "{host} 重新启动并同步之后会自动恢复服务。如果要启动不止一次，请用 --keep"
             ),
             None => text!(
                 "{host} stays drained until you run `rocketmq-agent host undrain {host}`",
                 "在你运行 `rocketmq-agent host undrain {host}` 之前，{host} 保持维护状态"
             ),
         };
+        if !document.placement().drained.contains_key(&host) {
+            self.is_free()?;
+        }
         let drained = Drained { why: how.message.clone(), until, boot };
         let operation = Operation::Drain { host: host.clone(), drained, force };
         operation.carried_out(document.text(), &topology, document.placement())?;
@@ -77,10 +72,13 @@ impl Committed {
         if let Some(code) = how.ends_here()? {
             return Ok(code);
         }
-        self.commit(operation, None, &how.message).await?;
-        self.until_drained(&topology, &host).await?;
+        // The same command again only follows the drain.
+        if operation.carried_out(document.text(), &topology, document.placement())?.1 != *document.placement() {
+            self.commit(operation, None, &how.message).await?;
+        }
+        self.until_drained(&host).await?;
         for group in document.placement().masters_on(&host) {
-            match self.backlog(&topology, group).await {
+            match unread::backlog_on(group, &topology, document.placement()).await {
                 Ok(None) => {}
                 Ok(Some(counts)) => say(text!(
                     "{group}: delayed, transactional and retry messages that may wait until {host} is back: {counts}",
@@ -97,70 +95,93 @@ impl Committed {
     }
 
     /// Returns the present boot of a host; `None` unless every agent answers and can read a drain that names one.
-    async fn boot(&self, host: &HostName) -> anyhow::Result<Option<Boot>> {
-        let hosts = self.client.status().await?.hosts.into_iter();
-        let boots: Option<BTreeMap<_, _>> = hosts.map(|it| Some((it.host, it.state?.boot?))).collect();
-        Ok(boots.and_then(|mut boots| boots.remove(host)))
+    fn boot(&self, host: &HostName) -> Option<Boot> {
+        let boots: Option<Vec<_>> =
+            self.hosts.iter().map(|it| Some((&it.host, it.state.as_ref()?.boot.clone()?))).collect();
+        boots?.into_iter().find_map(|(of, boot)| (of == host).then_some(boot))
     }
 
-    /// Returns whether the newest document drains a host. An agent that restarts knows of no change.
-    async fn is_drained(&mut self, host: &HostName) -> bool {
-        if let Ok(held) = newest(&self.client).await {
-            self.held = held;
-        }
-        self.held.document().placement().drained.contains_key(host)
+    /// Waits until the agents find that the host can be switched off.
+    async fn until_drained(&self, host: &HostName) -> anyhow::Result<()> {
+        self.watch(&format!("drain-{host}"), |sight| {
+            if sight.document.placement().drained.get(host).is_none_or(Drained::is_ending) {
+                bail!(text!(
+                    "{host} is no longer drained, so do not switch it off. `rocketmq-agent history` says who ended the drain",
+                    "{host} 已不在维护中，请不要关闭它。`rocketmq-agent history` 显示是谁结束了维护"
+                ));
+            }
+            let can_go = sight.operation.as_ref().is_some_and(|it| finding::DRAINED.is(&it.waits));
+            Ok(if can_go { Verdict::Over(()) } else { Verdict::Waits })
+        })
+        .await
     }
 
-    /// Gives a host its clients back, once it has all messages. The host's own agent may be faster.
-    pub async fn undrain(mut self, host: HostName, how: Planned) -> anyhow::Result<ExitCode> {
+    /// Gives a host its clients back, once it has all messages that the hosts which answer have.
+    pub async fn undrain(mut self, settings: &Settings, host: HostName, how: Planned) -> anyhow::Result<ExitCode> {
         self.topology()?.host(&host).ok_or_else(|| OperationError::UnknownHost(host.clone()))?;
-        if !self.is_drained(&host).await {
+        if !self.document().placement().drained.contains_key(&host) {
             say(NotDrained::Serves(host))?;
             return Ok(exit_code::code(exit_code::OK));
         }
+        interruptions(self.document(), &Operation::Undrain { host: host.clone() }).into_iter().try_for_each(say)?;
         if let Some(code) = how.ends_here()? {
             return Ok(code);
         }
-        say(text!("waiting until {host} has all messages", "等待 {host} 拥有全部消息"))?;
-        self.until_back(&host).await?;
-        if self.is_drained(&host).await
-            && let Err(error) = self.commit(Operation::Undrain { host: host.clone() }, None, &how.message).await
-            && self.is_drained(&host).await
+        let (name, verdict) =
+            (format!("undrain-{host}"), |is_over| Ok(if is_over { Verdict::Over(()) } else { Verdict::Waits }));
+        if !self.has_majority() && self.silent.contains(&host) {
+            say(text!("waiting until {host} answers", "等待 {host} 回答"))?;
+            let answers = self.watch(&name, |sight| verdict(sight.report.of_host(&host).is_some())).await;
+            answers
+                .map_err(|_| text!("nothing was changed: {host} does not answer", "没有做任何更改：{host} 没有回答"))?;
+            self = Self::read(settings).await?;
+        }
+        // The host's own agent may be faster.
+        if let Err(error) = self.end_drain(settings, &host, &how.message).await
+            && Self::read(settings).await?.document().placement().drained.contains_key(&host)
         {
             return Err(error);
         }
+        self.watch(&name, |sight| {
+            let instances = sight.report.of_host(&host).map(|report| &report.instances);
+            let is_open = instances.is_some_and(|all| all.iter().all(|it| !it.fences.contains(&Fence::HostDrain)));
+            verdict(is_open && (!self.has_majority() || !sight.document.placement().drained.contains_key(&host)))
+        })
+        .await?;
         say(text!("{host} serves again", "{host} 重新提供服务"))?;
         Ok(exit_code::code(exit_code::OK))
     }
 
-    /// Waits until all instances of a drained host could serve.
-    async fn until_back(&self, host: &HostName) -> anyhow::Result<()> {
-        let began = Instant::now();
-        loop {
-            let report = status::of_agent(self.agent).await.ok();
-            let hosts = report.iter().flat_map(|report| &report.hosts).filter(|view| view.unknown_since.is_none());
-            let own = hosts.filter(|view| view.host == *host).find_map(|view| view.report.as_ref());
-            match own.map(|report| late(self.held.document().placement(), report)) {
-                Some(None) => return Ok(()),
-                Some(Some(it)) if began.elapsed() > PATIENCE => {
-                    let why = it.reasons.first().map(|cause| cause.what.to_string()).unwrap_or_default();
-                    bail!(text!(
-                        "nothing was changed: {} on {host} is not ready: {why}",
-                        "没有做任何更改：{host} 上的 {} 没有就绪：{why}",
-                        it.instance
-                    ))
-                }
-                None if began.elapsed() > PATIENCE => {
-                    bail!(text!("nothing was changed: {host} does not answer", "没有做任何更改：{host} 没有回答"))
-                }
-                _ => sleep(BETWEEN).await,
+    async fn end_drain(&mut self, settings: &Settings, host: &HostName, message: &str) -> anyhow::Result<()> {
+        let (placement, report) = (self.document().placement(), self.report().await?);
+        let Some(drained) = placement.drained.get(host).cloned() else { return Ok(()) };
+        if !self.has_majority() && self.client.source().await?.is_none() {
+            if *host != self.me {
+                bail!(text!(
+                    "nothing was changed: most config hosts do not answer. Run this command on {host}",
+                    "没有做任何更改：多数 config hosts 没有回答。请在 {host} 上运行这个命令"
+                ));
+            }
+            Audited::begins(settings, "undrain", host.to_string(), message);
+            undrain::note(&settings.state_dir).write(&drained)?;
+            return Ok(say(text!(
+                "most config hosts do not answer: {host} ends its drain by itself, and tells them when they are back",
+                "多数 config hosts 没有回答：{host} 自行结束维护，等它们回来后再通知它们"
+            ))?);
+        }
+        let host = host.clone();
+        match report.of_host(&host).is_some_and(|own| late(placement, own, &report).is_none()) {
+            true => self.commit(Operation::Undrain { host }, None, message).await,
+            false if drained.is_ending() => Ok(()),
+            false => {
+                self.commit(Operation::Drain { host, drained: drained.ending(), force: true }, None, message).await
             }
         }
     }
 
     /// Returns whether the hosts that will take the clients are ready.
     async fn others_are_ready(&self, host: &HostName) -> anyhow::Result<bool> {
-        let report = status::of_agent(self.agent).await?;
+        let report = self.report().await?;
         let drained = &self.held.document().placement().drained;
         // A master that goes on without the slave of a drained host is not ready, but it serves.
         let serves = |it: &InstanceReport| it.is_ready() || !drained.is_empty() && it.sync_lowered == Some(true);
@@ -179,73 +200,14 @@ impl Committed {
         }
         Ok(ill.is_none())
     }
-
-    /// Counts the messages that a group's master still writes under its fence; `None` if there are none.
-    async fn backlog(&self, topology: &Topology, group: &BrokerName) -> anyhow::Result<Option<Text>> {
-        let master = unread::master(group, topology, self.held.document().placement()).await?;
-        Ok(unread::counted(&backlog::of(&master).await?))
-    }
-
-    pub fn topology(&self) -> anyhow::Result<Topology> {
-        let topology = self.held.document().topology();
-        topology.map_err(|_| {
-            anyhow::anyhow!(text!(
-                "this version of the agent cannot read the committed cluster file",
-                "这个版本的 agent 读不懂已提交的集群文件"
-            ))
-        })
-    }
-
-    /// Waits until no client writes to the host's masters any more, and no master waits for its slaves.
-    pub async fn until_drained(&mut self, topology: &Topology, host: &HostName) -> anyhow::Result<()> {
-        say(text!("waiting for clients to refresh their routes (every 30 s)", "等待客户端刷新路由（每 30 秒一次）"))?;
-        let is_told = topology.needs_every_slave() && topology.version.is_5() && topology.sync == SyncPolicy::Available;
-        let placement = self.held.document().placement().clone();
-        // A silent host cannot show its fence.
-        let masters: Vec<_> = placement.masters_on(host).filter(|_| self.answers(host)).collect();
-        let slaves: Vec<_> = placement
-            .slaves_on(host)
-            .filter(|(_, master)| is_told && !placement.drained.contains_key(*master))
-            .collect();
-        let (began, mut fenced, mut puts) = (Instant::now(), Instant::now(), BTreeMap::new());
-        loop {
-            sleep(BETWEEN).await;
-            if !self.is_drained(host).await {
-                bail!(text!(
-                    "{host} is no longer drained, so do not switch it off. `rocketmq-agent history` says who ended the drain",
-                    "{host} 已不在维护中，请不要关闭它。`rocketmq-agent history` 显示是谁结束了维护"
-                ));
-            }
-            let Ok(report) = status::of_agent(self.agent).await else { continue };
-            if !masters.iter().all(|group| status::instance_of(&report, group, host).is_some_and(is_fenced)) {
-                fenced = Instant::now();
-            }
-            let alone = |(group, master): &(&BrokerName, &HostName)| {
-                status::instance_of(&report, group, master).is_some_and(|it| it.sync_lowered == Some(true))
-            };
-            let mut is_drained = fenced.elapsed() >= ROUTES_AGE && slaves.iter().all(alone);
-            for group in &masters {
-                is_drained &= is_still(&mut puts, &report, group, host)
-                    || fenced.elapsed() >= WITH_BACKLOG && matches!(self.backlog(topology, group).await, Ok(Some(_)));
-            }
-            if is_drained {
-                return Ok(());
-            }
-            if began.elapsed() > PATIENCE {
-                bail!(text!(
-                    "{host} is drained, but still in use: see `rocketmq-agent status`",
-                    "{host} 已在维护中，但仍有程序在使用它：`rocketmq-agent status` 会说明是什么"
-                ));
-            }
-        }
-    }
 }
 
 /// Describes what a drain means for clients. Returns whether some cannot send meanwhile.
 fn effects(document: &Document, topology: &Topology, host: &HostName) -> anyhow::Result<bool> {
     let placement = document.placement();
     let stays = |other: &HostName| other != host && !placement.drained.contains_key(other);
-    let has_others = placement.brokers.iter().any(|seat| seat.broker_id == MASTER_ID && stays(&seat.host));
+    let mut masters = placement.brokers.iter().filter(|seat| seat.broker_id == MASTER_ID);
+    let has_others = masters.any(|seat| stays(&seat.host) && !placement.retiring.contains_key(&seat.group));
     let waits = topology.needs_every_slave();
     let is_strict = waits && topology.sync == SyncPolicy::Strict;
     if !has_others {
@@ -301,26 +263,4 @@ fn hides_a_group(document: &Document, host: &HostName) -> anyhow::Result<bool> {
         }
     }
     Ok(hides)
-}
-
-/// Returns whether a master has left the routes because its host is drained.
-fn is_fenced(master: &InstanceReport) -> bool {
-    master.reasons.iter().any(|it| DRAINED.is(it)) && !master.warnings.iter().any(|it| FENCE_PENDING.is(it))
-}
-
-/// Returns whether a master has received no message for a while.
-pub(super) fn is_still(
-    puts: &mut BTreeMap<BrokerName, (f64, Instant)>,
-    report: &ClusterReport,
-    group: &BrokerName,
-    host: &HostName,
-) -> bool {
-    let Some(now) = status::instance_of(report, group, host).and_then(|it| it.figures.get(PUTS)).copied() else {
-        return false;
-    };
-    let since = puts.entry(group.clone()).or_insert((now, Instant::now()));
-    if since.0 != now {
-        *since = (now, Instant::now());
-    }
-    since.1.elapsed() >= STILL
 }

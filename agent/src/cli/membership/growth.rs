@@ -1,41 +1,32 @@
-//! `group add`, `group remove`, `group recommission`, `host add` and `host remove`: the cluster grows or shrinks. Each command edits the
-//! committed cluster file, so nobody has to.
+//! `group add`, `group remove`, `group recommission`, `host add` and `host remove`: the cluster grows or shrinks. Each
+//! command edits the committed cluster file, so nobody has to.
 
-use super::{AddHost, NewGroups, Planned, RemoveGroup, RemoveHost, committed::Committed, drain::is_still};
+use super::{AddHost, NewGroups, RemoveGroup, RemoveHost};
 use crate::{
     cli::{
-        apply::{all_can_fence, unwrapped},
-        changes, exit_code,
-        language::{safe, say},
-        orders::Order,
-        place::Place,
-        status, unread,
+        apply::all_speak,
+        exit_code,
+        language::say,
+        operation::{Committed, Planned, Verdict},
     },
-    config::settings::Settings,
-    sync::proposal,
-    tasks::rollout::ByHand,
+    control::Apply,
 };
 use anyhow::{Context, bail};
 use rocketmq_agent_domain::{
     cluster_file::{choices::SyncPolicy, with_groups, with_host, with_topics_from, without_host},
+    health::fence::Fence,
     language::Text,
-    operations::membership::{Operation, OperationError},
-    operations::waiver::Waived,
+    operations::{
+        membership::{Operation, OperationError},
+        precedence,
+        step::{Amendment, Edit},
+    },
     placement::drained::Drained,
-    rollout::ROUTES_AGE,
-    vocabulary::{BrokerName, HostName},
+    register::{document::intent::Aim, protocol::Protocol},
+    vocabulary::BrokerName,
 };
-use std::{
-    collections::BTreeMap,
-    io::{self, Write},
-    path::Path,
-    process::ExitCode,
-    time::{Duration, Instant},
-};
-use tokio::time::sleep;
+use std::process::ExitCode;
 
-/// Time between two counts of unread messages. Each asks the broker once per queue.
-const BETWEEN: Duration = Duration::from_secs(5);
 const UNREADABLE: Text = Text::fixed(
     "this command cannot edit the cluster file: edit it by hand, and apply it",
     "这个命令无法编辑集群文件：请手工编辑，然后应用",
@@ -43,7 +34,16 @@ const UNREADABLE: Text = Text::fixed(
 
 impl Committed {
     pub async fn add_group(mut self, new: NewGroups) -> anyhow::Result<ExitCode> {
-        let document = self.held.document();
+        let report = self.report().await?;
+        if let Some((_, master)) = report.instances().find(|(_, it)| it.fences.contains(&Fence::New)) {
+            let name = format!("add-{}", master.instance);
+            if let Some(code) = Self::joins(&name, &new.how)? {
+                return Ok(code);
+            }
+            let ended = Verdict::Over(exit_code::code(exit_code::OK));
+            return self.watch(&name, |sight| Ok(if sight.operation.is_none() { ended } else { Verdict::Waits })).await;
+        }
+        let document = self.document();
         let text = with_groups(document.text(), document.placement().groups() + 1).context(UNREADABLE)?;
         let ended = self.grow(text, new).await?;
         Ok(ended.unwrap_or(exit_code::code(exit_code::OK)))
@@ -67,27 +67,33 @@ impl Committed {
 
     /// Commits a larger cluster, in which each new group knows where its topics come from.
     async fn grow(&mut self, mut text: String, new: NewGroups) -> anyhow::Result<Option<ExitCode>> {
+        self.is_free()?;
         let before = self.held.document().placement().group_names();
         let from: Vec<BrokerName> = match new.from {
             Some(group) if before.contains(&group) => vec![group],
             Some(group) => bail!(text!("there is no broker group {group}", "没有 broker 组 {group}")),
             None => before.iter().copied().cloned().collect(),
         };
-        let next = proposal::cluster(&self.held, Path::new("cluster.toml"), text.clone()).map_err(unwrapped)?;
+        let next = self.edited(text.clone())?;
         for group in next.placement.group_names().difference(&before) {
-            all_can_fence(&self.client.status().await?.hosts)?;
+            all_speak(&self.hosts, Protocol::FENCES)?;
             text = with_topics_from(&text, group, &from).context(UNREADABLE)?;
-            say(text!(
-                "{group} accepts messages when it has its topics. Older agents cannot read a file with topics_from",
-                "{group} 得到主题之后才接收消息。较旧的 agent 读不懂含有 topics_from 的文件"
-            ))?;
+            say(text!("{group} accepts messages when it has its topics", "{group} 得到主题之后才接收消息"))?;
         }
-        self.edit(text, &new.how).await
+        self.preview(&self.edited(text.clone())?)?;
+        if let Some(code) = new.how.ends_here()? {
+            return Ok(Some(code));
+        }
+        self.send(Apply { text, message: new.how.message, ..Apply::default() }, None).await.map(|()| None)
     }
 
     /// Hands the host's masters over, and takes the host out of the cluster file. The other hosts get new slaves for its groups.
-    pub async fn remove_host(mut self, remove: RemoveHost) -> anyhow::Result<ExitCode> {
+    pub async fn remove_host(self, remove: RemoveHost) -> anyhow::Result<ExitCode> {
         let RemoveHost { host, how } = remove;
+        if let Some(intent) = self.running(&format!("remove-host-{host}")) {
+            return self.follow(intent, &how).await;
+        }
+        self.is_free()?;
         let (topology, placement) = (self.topology()?, self.held.document().placement().clone());
         if topology.host(&host).is_none() {
             return Err(OperationError::UnknownHost(host).into());
@@ -106,10 +112,9 @@ impl Committed {
             ));
         }
         // Masters stop waiting for the slaves of this host before those stop.
-        let drained = Drained { why: how.message.clone(), ..Drained::default() };
-        let drain = Operation::Drain { host: host.clone(), drained, force: false };
+        let drain = Operation::Drain { host: host.clone(), drained: Drained::default(), force: false };
         drain.carried_out(self.held.document().text(), &topology, &placement)?;
-        let mut promoted = Vec::new();
+        let mut moves = Vec::new();
         for group in masters {
             let Some(slave) = placement.members(&group).find(|seat| seat.host != host) else {
                 bail!(text!(
@@ -117,123 +122,53 @@ impl Committed {
                     "没有做任何更改：只有 {host} 有 {group} 的消息；请先运行 `rocketmq-agent group remove {group}`"
                 ));
             };
-            say(text!(
-                "{group}: {} becomes its master, with all messages that it has",
-                "{group}：{} 将成为它的主节点，带着它已有的全部消息",
-                slave.host
-            ))?;
-            let host = slave.host.clone();
-            promoted.push((group, host));
+            moves.push((group.clone(), slave.host.clone()));
         }
-        self.can_take_over(&promoted, Waived::default()).await?;
-        // The file of before the promotions is the file after them.
-        let text = without_host(self.held.document().text(), &host).context(UNREADABLE)?;
-        if let Some(code) = how.ends_here()? {
-            return Ok(code);
-        }
-        self.finish_hand_overs(&host).await?;
-        self.switch_over(promoted, &how.message).await?;
-        self.commit(drain, None, &how.message).await?;
-        self.until_drained(&topology, &host).await?;
-        let agreed = Planned { yes: true, ..how };
-        self.edit(text, &agreed).await?;
+        without_host(self.document().text(), &host).context(UNREADABLE)?;
         say(text!(
-            "{host} is out of the cluster; run `rocketmq-agent remove` on it",
-            "{host} 已离开集群；请在它上面运行 `rocketmq-agent remove`"
+            "{host} leaves the cluster file when its clients have left; other hosts then copy the messages of its groups",
+            "客户端离开之后，{host} 会离开集群文件；其他主机随后复制它的组的消息"
         ))?;
-        Ok(exit_code::code(exit_code::OK))
+        self.move_masters(Aim::RemoveHost { host, moves }, how).await
     }
 
     pub async fn recommission(mut self, group: BrokerName, how: Planned) -> anyhow::Result<ExitCode> {
-        let (operation, document) = (Operation::Recommission { group: group.clone() }, self.held.document());
+        let (operation, document) = (Operation::Recommission { group: group.clone() }, self.document());
         operation.carried_out(document.text(), &self.topology()?, document.placement())?;
         if let Some(code) = how.ends_here()? {
             return Ok(code);
         }
-        self.commit(operation, None, &how.message).await?;
-        say(text!("{group} stays, and accepts messages again", "{group} 保留下来，重新接收消息"))?;
+        let stays = text!("{group} stays, and accepts messages again", "{group} 保留下来，重新接收消息");
+        match self.running(&format!("remove-group-{group}")) {
+            Some(intent) => self.amend(precedence::ending(self.document(), &intent, &stays)).await?,
+            None => self.commit(operation, None, &how.message).await?,
+        }
+        say(stays)?;
         Ok(exit_code::code(exit_code::OK))
     }
 
-    /// Lets clients send to other groups, waits until everything on this one was read, and stops its brokers. Typed again after an
-    /// interruption, it continues.
-    pub async fn remove_group(mut self, settings: Settings, remove: RemoveGroup) -> anyhow::Result<ExitCode> {
+    /// Lets clients send to other groups. The agents wait until everything on this one was read, and stop its brokers.
+    pub async fn remove_group(mut self, remove: RemoveGroup) -> anyhow::Result<ExitCode> {
         let RemoveGroup { group, leave_unread, how } = remove;
-        let (document, topology) = (self.held.document().clone(), self.topology()?);
+        let (document, aim) =
+            (self.document().clone(), Aim::RemoveGroup { group: group.clone(), leave_unread, is_read: false });
+        if let Some(intent) = self.running(&aim.name()) {
+            if leave_unread && matches!(intent.aim, Aim::RemoveGroup { leave_unread: false, is_read: false, .. }) {
+                if let Some(code) = how.ends_here()? {
+                    return Ok(code);
+                }
+                let (name, message) = (aim.name(), format!("{} --leave-unread", aim.name()).into());
+                let intents = precedence::with(&document, &name, |it| it.aim = aim);
+                self.amend(Amendment { edit: Edit::Nothing, intents, message }).await?;
+            }
+            return self.follow(intent, &how).await;
+        }
         let retire = Operation::Retire { group: group.clone(), why: how.message.clone() };
-        retire.carried_out(document.text(), &topology, document.placement())?;
+        retire.carried_out(document.text(), &self.topology()?, document.placement())?;
         say(text!(
             "{group}: clients send to the other groups, and its brokers stop when its messages are consumed",
             "{group}：客户端发送到其他组，全部读完后它的 broker 停止"
         ))?;
-        if let Some(code) = how.ends_here()? {
-            return Ok(code);
-        }
-        if !document.placement().retiring.contains_key(&group) {
-            self.commit(retire, None, &how.message).await?;
-        }
-        self.until_read(&group, leave_unread).await?;
-        let hosts: Vec<HostName> = document.placement().members(&group).map(|seat| seat.host.clone()).collect();
-        let place = |host: &HostName| Place { host: Some(host.clone()), instance: (&group).into() };
-        let message = how.message.clone();
-        let stop = Order { instances: hosts.iter().map(place).collect(), now: true, wait: false, message, to: None };
-        if stop.run(ByHand::Stop, settings).await? != exit_code::code(exit_code::OK) {
-            return Ok(exit_code::code(exit_code::FAILED));
-        }
-        self.commit(Operation::RemoveGroup { group: group.clone() }, None, &how.message).await?;
-        let hosts = hosts.iter().map(HostName::as_str).collect::<Vec<_>>().join(", ");
-        say(text!(
-            "{group} is out of the cluster; its store is kept on {hosts}",
-            "{group} 已离开集群；它的存储保留在 {hosts}"
-        ))?;
-        Ok(exit_code::code(exit_code::OK))
-    }
-
-    /// Waits until nobody sends to a group, and nothing on it is unread.
-    async fn until_read(&self, group: &BrokerName, leave_unread: bool) -> anyhow::Result<()> {
-        let (topology, placement) = (self.topology()?, self.held.document().placement());
-        let master = placement.master(group).with_context(|| text!("{group} has no master", "{group} 没有主节点"))?;
-        say(text!("waiting for clients to refresh their routes (every 30 s)", "等待客户端刷新路由（每 30 秒一次）"))?;
-        let (began, mut puts, mut said, mut is_read) = (Instant::now(), BTreeMap::new(), Text::default(), false);
-        loop {
-            sleep(BETWEEN).await;
-            let Ok(report) = status::of_agent(self.agent).await else { continue };
-            if !is_still(&mut puts, &report, group, master) || began.elapsed() < ROUTES_AGE {
-                continue;
-            }
-            if leave_unread {
-                return Ok(());
-            }
-            let unknown = || text!("cannot count the unread messages of {group}", "无法统计 {group} 上未读的消息");
-            let mut found = unread::unread_on(group, &topology, placement).await.with_context(unknown)?;
-            if found.is_empty() {
-                found = unread::never_read(group, &topology, placement).await.with_context(unknown)?;
-            }
-            match unread::in_words(group, &found) {
-                // A delayed message that became due between two questions is in neither answer.
-                None if is_read => return Ok(()),
-                None => is_read = true,
-                Some(words) => {
-                    is_read = false;
-                    if words != said {
-                        say(&words)?;
-                        said = words;
-                    }
-                }
-            }
-        }
-    }
-
-    /// Shows what an edited cluster file changes, asks, and commits it. Returns the exit status if nothing was committed.
-    async fn edit(&mut self, text: String, how: &Planned) -> anyhow::Result<Option<ExitCode>> {
-        let next = proposal::cluster(&self.held, Path::new("cluster.toml"), text.clone()).map_err(unwrapped)?;
-        let shown = changes::between(self.held.document(), &next)?;
-        write!(io::stdout(), "{}", safe(&shown))?;
-        if let Some(code) = how.ends_here()? {
-            return Ok(Some(code));
-        }
-        let apply = self.edited(text, &how.message);
-        self.send(apply, None).await?;
-        Ok(None)
+        self.submit(aim, Edit::Operation(retire), &how).await
     }
 }

@@ -1,27 +1,30 @@
-//! `cluster stop`, `cluster start` and `cluster destroy`: all instances of all hosts, phase by phase. Whoever needs another
-//! instance stops before it and starts after it.
+//! `cluster stop`, `cluster start` and `cluster destroy`: all instances of all hosts, phase by phase.
 
-use super::{
-    super::{
-        apply::author,
+use super::Destroy;
+use crate::{
+    cli::{
+        apply::{all_speak, author},
         exit_code,
-        language::{complain, say},
+        language::say,
+        operation::{Committed, Planned},
         orders,
         question::typed,
     },
-    Committed, Destroy, Planned,
-};
-use crate::{
     config::settings::Settings,
     control::{Client, Leave},
-    tasks::rollout::ByHand,
+    rollout::ByHand,
 };
 use anyhow::bail;
 use futures_util::future::join_all;
 use rocketmq_agent_domain::{
     language::Text,
-    rollout::{self, Seat},
-    vocabulary::{HostName, Role},
+    operations::{
+        phases,
+        step::{Edit, Verb},
+    },
+    register::{document::intent::Aim, protocol::Protocol},
+    rollout::Seat,
+    vocabulary::HostName,
 };
 use std::{
     process::ExitCode,
@@ -33,44 +36,49 @@ use tokio::time::sleep;
 const PATIENCE: Duration = Duration::from_secs(60);
 const BETWEEN: Duration = Duration::from_millis(500);
 
-/// Returns the phase in which an instance starts.
-fn phase(role: Role) -> usize {
-    match role {
-        Role::Namesrv | Role::Controller => 0,
-        Role::Master | Role::Slave | Role::Member => 1,
-        _ => 2,
-    }
-}
-
-/// Returns the instances of each phase. A slave stops after its master, so that it has everything.
-fn phases(seats: Vec<Seat>, verb: ByHand) -> Vec<Vec<Seat>> {
-    let mut phases: Vec<Vec<Seat>> = vec![Vec::new(), Vec::new(), Vec::new()];
-    seats.into_iter().for_each(|seat| phases[phase(seat.role)].push(seat));
-    if verb == ByHand::Stop {
-        let (masters, others) = phases.remove(1).into_iter().partition(|seat| seat.role == Role::Master);
-        phases.insert(1, others);
-        phases.insert(2, masters);
-        phases.reverse();
-    }
-    phases.retain(|phase| !phase.is_empty());
-    phases
-}
-
 impl Committed {
-    /// Gives an order for every instance. Ends with the first phase in which one refuses it.
-    pub async fn order_all(&self, settings: Settings, verb: ByHand, how: Planned) -> anyhow::Result<ExitCode> {
-        let phases = shown(phases(rollout::order(self.held.document().placement()), verb))?;
-        if verb == ByHand::Stop {
+    /// Shows the phases of the hosts that answer, and returns them.
+    fn phases(&self, verb: &Verb) -> anyhow::Result<Vec<Vec<Seat>>> {
+        let mut phases = phases::of(self.document().placement(), None, verb);
+        phases.iter_mut().for_each(|phase| phase.retain(|seat| self.answers(&seat.host)));
+        phases.retain(|phase| !phase.is_empty());
+        for (index, phase) in phases.iter().enumerate() {
+            let names: Vec<String> = phase.iter().map(|seat| format!("{}/{}", seat.host, seat.instance)).collect();
+            say(format!("{}. {}", index + 1, names.join(", ")))?;
+        }
+        Ok(phases)
+    }
+
+    /// Stops or starts every instance. If the hosts cannot share that intent, this command gives the orders itself.
+    pub async fn order_all(self, settings: Settings, verb: Verb, how: Planned) -> anyhow::Result<ExitCode> {
+        let boots = self.hosts.iter().filter_map(|it| Some((it.host.clone(), it.state.as_ref()?.boot.clone()?)));
+        let (aim, order) = match verb {
+            Verb::Stop => (Aim::Stop(boots.collect()), ByHand::Stop),
+            _ => (Aim::Start(None), ByHand::Start),
+        };
+        if let Some(intent) = self.running(&aim.name()).filter(|_| self.silent.is_empty()) {
+            return self.follow(intent, &how).await;
+        }
+        let phases = self.phases(&verb)?;
+        if verb == Verb::Stop {
             say(text!(
                 "nobody can send or receive until `rocketmq-agent cluster start`",
                 "在 `rocketmq-agent cluster start` 之前，谁都不能发送或接收"
             ))?;
         }
+        // A power cut does not wait for another operation, but a start must not work against a stop.
+        let is_free = self.is_free().is_ok() || self.running("stop").is_some();
+        if self.silent.is_empty() && is_free && all_speak(&self.hosts, Protocol::INTENTS).is_ok() {
+            return self.submit(aim, Edit::Nothing, &how).await;
+        }
         if let Some(code) = how.ends_here()? {
             return Ok(code);
         }
-        in_turn(&settings, phases, verb, &how.message).await?;
-        Ok(exit_code::code(exit_code::OK))
+        in_turn(&settings, phases, order, &how.message).await?;
+        match self.silent.first() {
+            None => Ok(exit_code::code(exit_code::OK)),
+            Some(host) => bail!(text!("{host} does not answer, and got no order", "{host} 没有回答，也没有收到命令")),
+        }
     }
 
     /// Stops everything, and lets every agent remove itself, this host's last.
@@ -86,9 +94,7 @@ impl Committed {
                 "没有做任何更改：{silent} 没有回答，它的 broker 会继续运行。--force 会在没有它的情况下继续"
             ));
         }
-        let mut seats = rollout::order(self.held.document().placement());
-        seats.retain(|seat| !self.silent.contains(&seat.host));
-        let phases = shown(phases(seats, ByHand::Stop))?;
+        let phases = self.phases(&Verb::Stop)?;
         say(match delete_data {
             None => text!(
                 "then every agent removes itself; the messages stay on the disks",
@@ -99,18 +105,15 @@ impl Committed {
                 "然后每个 agent 移除自己，【所有消息都会删除】"
             ),
         })?;
-        if how.dry_run {
-            return Ok(exit_code::code(exit_code::CHANGES_PENDING));
-        }
         let question = text!("type {name} to destroy the cluster", "输入 {name} 以放弃这个集群");
-        if !how.yes && !typed(question, name.as_str())? {
-            complain(text!("nothing was changed", "什么也没有改变"));
-            return Ok(exit_code::code(exit_code::FAILED));
+        if let Some(code) = how.ends_unless(|| typed(question, name.as_str()))? {
+            return Ok(code);
         }
         in_turn(&settings, phases, ByHand::Stop, &how.message).await?;
         let deletes_data = delete_data.is_some();
         let leave = Leave { leaves: name, deletes_data, author: author(), message: how.message };
-        for host in (&self.hosts - &self.silent).iter().filter(|host| **host != self.me).chain([&self.me]) {
+        let others = self.hosts.iter().map(|it| &it.host).filter(|host| self.answers(host) && **host != self.me);
+        for host in others.chain([&self.me]) {
             self.client.leave(host, &leave).await?;
             self.until_left(host).await?;
             let _ = say(text!("{host}: the agent removes itself", "{host}：agent 正在移除自己"));
@@ -135,15 +138,6 @@ impl Committed {
         }
         bail!(text!("the agent of {host} has not ended", "{host} 的 agent 没有结束"))
     }
-}
-
-/// Shows the phases, and returns them.
-fn shown(phases: Vec<Vec<Seat>>) -> anyhow::Result<Vec<Vec<Seat>>> {
-    for (index, phase) in phases.iter().enumerate() {
-        let names: Vec<String> = phase.iter().map(|seat| format!("{}/{}", seat.host, seat.instance)).collect();
-        say(format!("{}. {}", index + 1, names.join(", ")))?;
-    }
-    Ok(phases)
 }
 
 /// Gives an order to the instances of one phase after the other.
@@ -171,25 +165,4 @@ async fn order(settings: &Settings, seat: &Seat, verb: ByHand, message: &str) ->
         Err(error) => text!("{error:#}", "{error:#}"),
     };
     Err(text!("{host}/{name}: {why}", "{host}/{name}：{why}"))
-}
-
-#[cfg(test)]
-#[allow(clippy::unwrap_used)]
-mod tests {
-    use super::*;
-    use crate::config::cluster::Cluster;
-    use std::path::Path;
-
-    #[test]
-    fn masters_stop_before_their_slaves_and_namesrvs_last() {
-        let path = Path::new(env!("CARGO_MANIFEST_DIR")).join("conf/examples/2m-2s-sync.toml");
-        let order = rollout::order(&Cluster::read(&path, None).unwrap().placement);
-        let roles = |verb| {
-            let roles = |phase: Vec<Seat>| phase.into_iter().map(|seat| seat.role).collect::<Vec<_>>();
-            phases(order.clone(), verb).into_iter().map(roles).collect::<Vec<_>>()
-        };
-        let (namesrvs, masters, slaves) = (vec![Role::Namesrv; 2], vec![Role::Master; 2], vec![Role::Slave; 2]);
-        assert_eq!(roles(ByHand::Stop), [masters.clone(), slaves.clone(), namesrvs.clone()]);
-        assert_eq!(roles(ByHand::Start), [namesrvs, [slaves, masters].concat()]);
-    }
 }

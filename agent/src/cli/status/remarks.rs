@@ -1,7 +1,10 @@
 //! What is wrong or worth knowing, in sentences.
 
 use crate::{
-    cli::duration::{ago, duration, so_long},
+    cli::{
+        duration::{ago, duration, so_long},
+        operation,
+    },
     host::clock,
 };
 use rocketmq_agent_domain::{
@@ -54,6 +57,7 @@ pub(super) fn remarks(report: &ClusterReport) -> Vec<String> {
             lines.push(format!("- {host} {name}: {left}"));
         }
     }
+    lines.extend(report.operations().into_iter().map(|it| format!("- {}", operation::in_a_line(it))));
     lines.extend(config(report));
     lines
 }
@@ -78,7 +82,8 @@ fn config(report: &ClusterReport) -> Option<String> {
             Line::from(&by.message)
         )
     });
-    let tried = config.confirm_until.map(|until| {
+    // An upgrade decides its own trials.
+    let tried = config.confirm_until.filter(|_| !config.is_upgrading).map(|until| {
         let left = duration(until.since(clock::now()));
         text!(
             "reverted in {left} unless somebody runs `rocketmq-agent confirm`",

@@ -27,6 +27,7 @@ fn history(count: usize) -> Vec<Entry> {
         config_hosts: [host()].into(),
         paused: None,
         trial: None,
+        intents: Vec::new(),
     };
     let mut documents = vec![Document::first(content("# 1\n".to_owned())).unwrap()];
     while documents.len() < count {

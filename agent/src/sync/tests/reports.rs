@@ -30,6 +30,7 @@ fn report(host: &str, ready: bool) -> HostReport {
         config: Default::default(),
         instances: vec![],
         events: vec![],
+        operations: vec![],
     }
 }
 

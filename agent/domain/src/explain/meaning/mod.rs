@@ -4,6 +4,7 @@
 
 mod admission;
 mod host;
+mod operations;
 mod resend;
 mod rules;
 mod serving;
@@ -61,7 +62,7 @@ pub struct Chapter {
     pub meanings: &'static [Meaning],
 }
 
-pub static CHAPTERS: [Chapter; 6] = [
+pub static CHAPTERS: [Chapter; 7] = [
     Chapter {
         title: Text::fixed("An instance runs but has a problem", "实例在运行，但不正常"),
         meanings: serving::MEANINGS,
@@ -82,6 +83,7 @@ pub static CHAPTERS: [Chapter; 6] = [
         title: Text::fixed("A host is blocked, or a restart waits", "主机停在某一步，或重启在等待"),
         meanings: host::MEANINGS,
     },
+    Chapter { title: Text::fixed("An operation runs", "操作正在进行"), meanings: operations::MEANINGS },
     Chapter { title: Text::fixed("Rules of the cluster file", "集群文件的规则"), meanings: rules::MEANINGS },
 ];
 

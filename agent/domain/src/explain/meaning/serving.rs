@@ -95,7 +95,7 @@ meanings! {
     "master-unreachable":
         "The slave's master does not answer." => "从节点的主节点没有回答。",
         "The group receives no new messages. Consumers can still read from the slave if slaveReadEnable is on." => "这个组不再有新消息；slaveReadEnable 打开时，仍可从从节点读取它的消息。",
-        "Bring the master back: `rocketmq-agent explain` on its host shows why it is down." => "让主节点回来：在它的主机上 `rocketmq-agent explain` 会说明它为什么不在了。";
+        "Bring the master back: `rocketmq-agent explain` on its host shows why it is down. If that host is lost, run `rocketmq-agent group promote GROUP`." => "让主节点回来：在它的主机上 `rocketmq-agent explain` 会说明它为什么不在了。如果那台主机已经丢失，运行 `rocketmq-agent group promote GROUP`。";
     "masters-differ":
         "The NameServers disagree about the master of the group." => "各 NameServer 对这个组的主节点意见不一。",
         "Clients send to one or the other, depending on the NameServer that they ask." => "客户端会发给其中一个，取决于它问的是谁。",

@@ -4,6 +4,8 @@
 
 mod format;
 mod hash;
+mod header;
+pub mod intent;
 pub mod lines;
 mod paused;
 
@@ -15,6 +17,8 @@ use crate::{
     topology::{self, CONFIG_HOSTS, Topology},
     vocabulary::{HostName, Timestamp},
 };
+use header::Header;
+use intent::Intent;
 use serde::{Deserialize, Serialize};
 use std::{
     collections::BTreeSet,
@@ -53,6 +57,8 @@ pub struct Content {
     pub paused: Option<Change>,
     /// The deadline for confirming the document; `None` if it needs no confirmation.
     pub trial: Option<Trial>,
+    /// The operations that the agents carry out, oldest first.
+    pub intents: Vec<Intent>,
 }
 
 /// A change that is rolled back automatically unless somebody confirms it.
@@ -73,25 +79,6 @@ pub struct Opening {
     pub generation: u64,
     pub parent: Option<DocumentHash>,
     pub hash: DocumentHash,
-}
-
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-#[serde(deny_unknown_fields)]
-struct Header {
-    generation: u64,
-    epoch: u64,
-    parent: Option<DocumentHash>,
-    /// The first documents of the epochs so far, without the one that this document itself begins.
-    openings: Vec<Opening>,
-    /// The hosts that an override left out; empty for all other changes.
-    without: BTreeSet<HostName>,
-    config_hosts: BTreeSet<HostName>,
-    #[serde(with = "paused")]
-    paused: Option<Change>,
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    trial: Option<Trial>,
-    change: Option<Change>,
-    placement: Placement,
 }
 
 struct Inner {
@@ -185,9 +172,20 @@ impl Document {
         without: BTreeSet<HostName>,
         change: Option<Change>,
     ) -> Result<Self, DocumentError> {
-        let Content { text, placement, config_hosts, paused, trial } = content;
-        let header =
-            Header { generation, epoch, parent, openings, without, config_hosts, paused, trial, change, placement };
+        let Content { text, placement, config_hosts, paused, trial, intents } = content;
+        let header = Header {
+            generation,
+            epoch,
+            parent,
+            openings,
+            without,
+            config_hosts,
+            paused,
+            trial,
+            intents,
+            change,
+            placement,
+        };
         Self::new(header, text)
     }
 
@@ -266,6 +264,29 @@ impl Document {
         self.0.header.trial
     }
 
+    /// Returns the operations that the agents carry out, oldest first.
+    pub fn intents(&self) -> impl Iterator<Item = &Intent> {
+        self.0.header.intents.iter().filter(|intent| intent.outcome.is_none())
+    }
+
+    /// Returns the operation that this document ends.
+    pub fn ended(&self) -> Option<&Intent> {
+        self.0.header.intents.iter().find(|intent| intent.outcome.is_some())
+    }
+
+    /// Returns its content, for a change of some part.
+    pub fn content(&self) -> Content {
+        let Header { placement, config_hosts, paused, trial, .. } = self.0.header.clone();
+        Content {
+            text: self.text().to_owned(),
+            placement,
+            config_hosts,
+            paused,
+            trial,
+            intents: self.intents().cloned().collect(),
+        }
+    }
+
     /// Returns who made the document, when and why; `None` for generation 1.
     pub fn change(&self) -> Option<&Change> {
         self.0.header.change.as_ref()
@@ -299,42 +320,6 @@ impl Document {
                     && header.openings == parent.line()
                     && epoch_fits
             }
-        }
-    }
-}
-
-impl Header {
-    fn opens_epoch(&self) -> bool {
-        self.generation == 1 || !self.without.is_empty()
-    }
-
-    fn check(&self) -> Result<(), DocumentError> {
-        let last = self.openings.last().map_or(0, |opening| opening.epoch);
-        let rising =
-            self.openings.windows(2).all(|two| two[0].epoch < two[1].epoch && two[0].generation < two[1].generation);
-        let rules = [
-            (self.generation >= 1, "generations begin with 1"),
-            (!self.config_hosts.is_empty(), "somebody has to vote on the next change"),
-            (self.without.is_disjoint(&self.config_hosts), "a host that is left out cannot vote"),
-            ((self.generation == 1) == self.parent.is_none(), "all documents but the first have a parent"),
-            ((self.generation == 1) == self.change.is_none(), "all documents but the first are somebody's change"),
-            ((self.generation == 1) == self.openings.is_empty(), "all documents but the first follow an opening"),
-            (self.generation > 1 || self.without.is_empty(), "the first document leaves nobody out"),
-            (self.generation > 1 || self.trial.is_none(), "there is nothing before the first document to go back to"),
-            (rising, "the openings rise"),
-            (self.openings.last().is_none_or(|it| it.generation < self.generation), "the openings came before it"),
-            (
-                match () {
-                    () if self.generation == 1 => self.epoch == 1,
-                    () if self.without.is_empty() => self.epoch == last,
-                    () => self.epoch > last,
-                },
-                "an epoch begins with generation 1 or an override",
-            ),
-        ];
-        match rules.into_iter().find(|(holds, _)| !holds) {
-            Some((_, rule)) => Err(DocumentError::Unsound(rule)),
-            None => Ok(()),
         }
     }
 }

@@ -14,6 +14,7 @@ fn content(text: &str) -> Content {
         config_hosts: hosts(&["vm1", "vm2"]),
         paused: None,
         trial: None,
+        intents: Vec::new(),
     }
 }
 

@@ -76,7 +76,7 @@ fn a_master_that_keeps_storing_is_drained_for_long_unless_it_has_a_backlog() {
         world.nothing_is_due();
         world.wish(0, 1, Verb::Restart);
         while world.moved.is_empty() {
-            *world.agents[0].truth.instances[1].figures.get_mut(PUTS).unwrap() += 1.0;
+            *world.agents[0].truth.instances[1].figures.get_mut(crate::health::quiescence::PUTS).unwrap() += 1.0;
             world.everybody_in_turn();
         }
         world.now.0 / 1000

@@ -108,6 +108,7 @@ impl World {
                 config: Default::default(),
                 instances: instances.collect(),
                 events: Vec::new(),
+                operations: Vec::new(),
             };
             Agent {
                 published: truth.clone(),

@@ -1,0 +1,67 @@
+//! What an operation waits for.
+
+use crate::messages::findings;
+
+findings! {
+    HOST_SILENT: "operation-waits",
+        "the agent on {host} does not answer", "start {host} or its agent"
+        => "{host} 上的 agent 没有回答", "启动 {host} 或它的 agent";
+    OTHER_FILE: "operation-waits",
+        "{host} uses another cluster file", ""
+        => "{host} 使用的是另一个集群文件", "";
+    NOT_READY: "operation-waits",
+        "{instance} on {host} is not ready‹: {of.what}›", "‹on {host}: {of.fix}›"
+        => "{host} 上的 {instance} 未就绪‹：{of.what}›", "‹在 {host} 上：{of.fix}›";
+    RESTART_PENDING: "operation-waits",
+        "{instance} on {host} waits for a restart‹: {of.what}›", "‹{of.fix}›"
+        => "{host} 上的 {instance} 等待重启‹：{of.what}›", "‹{of.fix}›";
+    UNHEALTHY: "operation-waits",
+        "the cluster is not healthy", ""
+        => "集群不正常", "";
+    TURN: "operation-waits",
+        "{instance} on {host} {phase}‹: {of.what}›", "‹{of.fix}›"
+        => "{host} 上的 {instance} {phase}‹：{of.what}›", "‹{of.fix}›";
+    NO_MASTER: "operation-waits",
+        "{group} has no master", ""
+        => "{group} 没有主节点", "";
+    NEW_MASTER: "operation-waits",
+        "{group} takes no sends on {host} yet‹: {of.what}›", "‹on {host}: {of.fix}›"
+        => "{host} 上的 {group} 还不接收消息‹：{of.what}›", "‹在 {host} 上：{of.fix}›";
+    ROUTES: "operation-waits",
+        "clients refresh their routes to {group} every 30 s", ""
+        => "客户端每 30 秒刷新一次到 {group} 的路由", "";
+    SENDS: "operation-waits",
+        "clients still send to {group}", ""
+        => "仍有客户端向 {group} 发送", "";
+    WAITS_FOR_SLAVE: "operation-waits",
+        "the master of {group} still waits for its slave on {host}", ""
+        => "{group} 的主节点仍在等待 {host} 上的从节点", "";
+    UNREAD: "operation-waits",
+        "{found}", "start its consumers, or run `rocketmq-agent group remove {group} --leave-unread`"
+        => "{found}（等待消费）", "启动它的消费者，或运行 `rocketmq-agent group remove {group} --leave-unread`";
+    QUESTION: "operation-waits",
+        "the agent checks what the brokers have stored", ""
+        => "agent 正在检查 broker 存储的内容", "";
+    OTHER_OPERATION: "operation-waits",
+        "the operation {name} goes first", ""
+        => "操作 {name} 先进行", "";
+    ON_TRIAL: "operation-waits",
+        "a change of the cluster file is on trial", "run `rocketmq-agent confirm`"
+        => "集群文件的一次更改正在试用", "运行 `rocketmq-agent confirm`";
+    NO_OTHER_MASTER: "operation-waits",
+        "{host} is drained and {other} does not answer, so clients may find no master",
+        "run `rocketmq-agent host undrain {host}` on {host}"
+        => "{host} 在维护中，而 {other} 没有回答，客户端可能找不到主节点",
+        "在 {host} 上运行 `rocketmq-agent host undrain {host}`";
+    OBSERVATION: "operation-waits",
+        "{who}: with the new release; it stays if the cluster is healthy for {seconds} s",
+        "`rocketmq-agent upgrade --commit` keeps it now"
+        => "{who}：已用新版本运行；如果 {seconds} 秒内一切正常，它就会保留",
+        "`rocketmq-agent upgrade --commit` 立刻保留它";
+    COMMIT: "operation-waits",
+        "the config hosts commit its next step‹: {why}›", ""
+        => "config hosts 正在提交它的下一步‹：{why}›", "";
+    DRAINED: "host-can-go",
+        "{host} can be switched off", "`rocketmq-agent host undrain {host}` ends the drain"
+        => "{host} 可以关闭了", "`rocketmq-agent host undrain {host}` 结束维护";
+}

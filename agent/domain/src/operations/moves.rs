@@ -1,0 +1,135 @@
+//! Gives groups other masters, one after the other, so that the other groups take the sends meanwhile. The master's own
+//! agent drains it in a turn of the roll-out. If no promotion follows, that agent restores the master by itself.
+
+use super::{
+    drain, finding,
+    membership::Operation,
+    phases::is_held,
+    step::{Edit, Facts, Memory, Order, Pause, Progress, Verb, in_turn, not_ready},
+};
+use crate::{
+    admission,
+    cluster_file::without_host,
+    health::{
+        drained::could_serve,
+        fence::Fence,
+        report::InstanceReport,
+        turn::{self, Phase},
+    },
+    placement::{Placement, drained::Drained, lineage::hand_overs_from, timeline::Heirs},
+    register::document::intent::{Aim, Move},
+    vocabulary::{BrokerName, Cause, HostName, Role},
+};
+
+pub(super) fn step(aim: &Aim, facts: &Facts<'_>, memory: &mut Memory) -> Progress {
+    let placement = facts.document.placement();
+    for next in aim.moves() {
+        match placement.master(&next.0) {
+            None => elect(next, facts)?,
+            Some(master) if *master == next.1 => takes_sends(next, facts)?,
+            Some(master) => {
+                // A host that is replaced may be too ill for the gate of a turn.
+                if !matches!(aim, Aim::Replace { .. }) {
+                    fence(next, master, facts, memory)?;
+                }
+                let heir = facts.instance(next.0.as_str(), &next.1)?;
+                if !could_serve(heir) {
+                    return Err(not_ready(heir, &next.1).into());
+                }
+                let promote = Operation::Promote { group: next.0.clone(), to: Some(next.1.clone()), is_lost: false };
+                return Err(Pause::commit(Edit::Operation(promote), aim));
+            }
+        }
+    }
+    let (Aim::Replace { host, .. } | Aim::RemoveHost { host, .. }) = aim else { return Ok(Edit::Nothing) };
+    // Until a master serves that was promoted earlier, it may need the former one on the host that leaves.
+    hand_overs_from(placement, host, |_, _| false).iter().try_for_each(|next| takes_sends(next, facts))?;
+    if let Some(group) = placement.masters_on(host).next() {
+        return Err(Pause::Failure(text!(
+            "{host} has the master of {group} again",
+            "{host} 上又有了 {group} 的主节点"
+        )));
+    }
+    match aim {
+        Aim::Replace { by, address, .. } => {
+            let (lost, by, address) = (host.clone(), by.clone(), address.clone());
+            Ok(Edit::Operation(Operation::Replace { lost, by, address, heirs: Heirs::new() }))
+        }
+        _ => leave(aim, host, facts, memory),
+    }
+}
+
+/// Takes a host without masters out of the file, when no master waits for its slaves any more.
+fn leave(aim: &Aim, host: &HostName, facts: &Facts<'_>, memory: &mut Memory) -> Progress {
+    if !facts.document.placement().drained.contains_key(host) {
+        let drain = Operation::Drain { host: host.clone(), drained: Drained::default(), force: false };
+        return Err(Pause::commit(Edit::Operation(drain), aim));
+    }
+    drain::can_go(host, facts, memory)?;
+    let text = without_host(facts.document.text(), host);
+    let failure =
+        || Pause::Failure(text!("take {host} out of the cluster file by hand", "请手工把 {host} 从集群文件中去掉"));
+    Ok(Edit::File(text.ok_or_else(failure)?, None))
+}
+
+/// Waits until no client sends to a group's master, and its slave has everything.
+fn fence(next: &Move, host: &HostName, facts: &Facts<'_>, memory: &mut Memory) -> Result<(), Pause> {
+    let (placement, master) = (facts.document.placement(), facts.instance(next.0.as_str(), host)?);
+    let turn = master.rollout.as_ref().filter(|turn| turn.verb == turn::Verb::HandOver);
+    // Clients cannot leave the only master.
+    if placement.groups() == 1 || turn.is_some_and(|turn| turn.phase == Phase::Drained) {
+        return Ok(());
+    }
+    if placement.drained.contains_key(host) {
+        return drain::clients_have_left(&next.0, host, drain::is_fenced, facts, memory);
+    }
+    Err(hand_over(master, host, &next.1))
+}
+
+fn hand_over(master: &InstanceReport, host: &HostName, to: &HostName) -> Pause {
+    let order = Order { host: host.clone(), instance: master.instance.clone(), verb: Verb::HandOver(to.clone()) };
+    Pause::Wait(Box::new(in_turn(master, host)), vec![order])
+}
+
+/// Waits until the controllers have elected the member on a host, and the former master's turn is over.
+fn elect((group, to): &Move, facts: &Facts<'_>) -> Result<(), Pause> {
+    let hosts = facts.document.placement().members(group).map(|seat| &seat.host);
+    let members: Vec<_> = hosts.filter_map(|host| Some((host, facts.report.instance(group.as_str(), host)?))).collect();
+    let hands_over = |it: &InstanceReport| it.rollout.as_ref().is_some_and(|turn| turn.verb == turn::Verb::HandOver);
+    match members.iter().find(|(host, it)| *host != to && (it.role == Role::Master || hands_over(it))) {
+        Some((host, master)) => Err(hand_over(master, host, to)),
+        None if facts.instance(group.as_str(), to)?.role == Role::Master => Ok(()),
+        None => Err(finding::NO_MASTER.with(&[("group", group)]).into()),
+    }
+}
+
+/// Returns whether the last promotion of a group has not ended. `master` is the report of the promoted member.
+pub fn promotion_runs(placement: &Placement, group: &BrokerName, master: &InstanceReport) -> bool {
+    let is_new = |number| master.timeline.is_some_and(|own| own < number) || master.fences.contains(&Fence::Promoted);
+    placement.timelines.get(group).is_some_and(|timeline| master.role != Role::Master || is_new(timeline.number))
+}
+
+fn takes_sends((group, host): &Move, facts: &Facts<'_>) -> Result<(), Cause> {
+    let master = facts.instance(group.as_str(), host)?;
+    match master.answers && !promotion_runs(facts.document.placement(), group, master) {
+        true => Ok(()),
+        false => Err(first_sends(group, facts)),
+    }
+}
+
+/// Returns what keeps a promoted or added master from its first sends.
+pub(super) fn first_sends(group: &BrokerName, facts: &Facts<'_>) -> Cause {
+    let Some(host) = facts.document.placement().master(group) else {
+        return finding::NO_MASTER.with(&[("group", group)]);
+    };
+    // Its planned stop and start are no news.
+    let is_news = |master: &&InstanceReport| {
+        let waits = master.reasons.iter().any(|it| admission::finding::ALL.iter().any(|finding| finding.is(it)));
+        master.role == Role::Master && master.answers
+            || master.failures > 0 && master.pid.is_none()
+            || waits
+            || is_held(master)
+    };
+    let why = facts.report.instance(group.as_str(), host).filter(is_news).and_then(|master| master.reasons.first());
+    finding::NEW_MASTER.telling(why, &[("group", Some(group)), ("host", Some(host))])
+}

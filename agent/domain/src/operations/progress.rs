@@ -1,0 +1,43 @@
+//! Tells a command that follows an operation which steps are done.
+
+pub use super::moves::promotion_runs;
+use super::upgrade::stages;
+use crate::{
+    health::cluster::ClusterReport,
+    language::Text,
+    register::document::{
+        Document,
+        intent::{Aim, Intent, Move, Outcome},
+    },
+    vocabulary::Role,
+};
+
+/// Returns whether a group's master runs on this host, and takes sends as far as its promotion is concerned.
+fn has_moved((group, to): &Move, document: &Document, report: &ClusterReport) -> bool {
+    let (placement, master) = (document.placement(), report.instance(group.as_str(), to));
+    placement.master(group).is_none_or(|master| master == to)
+        && master.is_some_and(|it| it.role == Role::Master && it.answers && !promotion_runs(placement, group, it))
+}
+
+/// Returns the steps of an intent that are done, in order.
+pub fn milestones(intent: &Intent, document: &Document, report: &ClusterReport) -> Vec<Text> {
+    let (aim, is_done) = (&intent.aim, intent.outcome == Some(Outcome::Done));
+    let moved = aim.moves().iter().take_while(|it| is_done || has_moved(it, document, report));
+    let mut lines: Vec<Text> =
+        moved.map(|(group, host)| text!("{group}: {host} is its master", "{group}：{host} 是它的主节点")).collect();
+    match aim {
+        Aim::Upgrade(it) if it.failure.is_some() => {
+            lines.extend(it.failure.as_ref().map(Text::from));
+            lines.push(text!("all hosts roll back to the previous release", "恢复之前的版本"));
+        }
+        Aim::Upgrade(it) if is_done || intent.outcome.is_none() => {
+            let stages = stages(it, document.placement()).unwrap_or_default();
+            let at = stages.iter().position(|stage| stage.text == document.text());
+            let confirmed = at.map_or(0, |at| at + usize::from(document.trial().is_none()));
+            let stays = |who: Text| text!("{who}: the new release stays", "{who}：新版本保留");
+            lines.extend(stages.iter().take(confirmed).map(|stage| stays(stage.scope.in_words())));
+        }
+        _ => {}
+    }
+    lines
+}

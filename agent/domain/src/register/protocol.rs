@@ -1,0 +1,25 @@
+//! The one number that says which documents an agent can read and carry out.
+
+use serde::{Deserialize, Serialize};
+
+/// Each protocol includes those before it.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+#[serde(transparent)]
+pub struct Protocol(u32);
+
+impl Protocol {
+    /// Promotions, drains, and host names as addresses.
+    pub const TIMELINES: Self = Self(1);
+    /// `topics_from`.
+    pub const FENCES: Self = Self(2);
+    /// Drains that end after a boot.
+    pub const BOOTS: Self = Self(3);
+    /// Operations in the document.
+    pub const INTENTS: Self = Self(4);
+    pub const OWN: Self = Self::INTENTS;
+
+    /// Returns the protocol of an agent that names none, from whether it reads timelines, fences, and names its boot.
+    pub fn of_signs(signs: [bool; 3]) -> Self {
+        Self(signs.into_iter().map_while(|sign| sign.then_some(1)).sum())
+    }
+}

@@ -1,0 +1,134 @@
+//! Gives a new master the topics and consumer groups that every other master of its cluster has. Without them it gets no messages, and
+//! consumers find no group there. Only a store that never held a message counts as new: on any other master a missing topic may
+//! have been deleted on purpose. With access control, a new broker of any role also gets the users of the others.
+//!
+//! If the cluster file names the other groups (`topics_from`), only these count, and the new master is fenced meanwhile.
+
+use super::TIMEOUT;
+use crate::{
+    host::files::{self, FileError},
+    probe::Changed,
+    rocketmq::{
+        masters::{self, Master, MastersError},
+        remoting::{Broker, Client, SubscriptionGroup, TopicConfig},
+        users::MissingUsers,
+    },
+    store::mark,
+};
+use rocketmq_agent_domain::{
+    desired::{Desired, ExpectedBroker, Instance, launch::Launch},
+    health::{drained::could_serve, report::HostReport, topics::is_group_of_users},
+    placement::MASTER_ID,
+    rocketmq::acl::{Acl, Generation},
+    vocabulary::{BrokerName, Role},
+};
+use std::{collections::BTreeMap, fs, path::PathBuf};
+use tracing::{debug, info};
+
+/// Notes that a broker starts on a store for the first time. The note stays until the broker has what others have.
+///
+/// # Errors
+/// It cannot be written.
+pub fn note(instance: &Instance, is_empty: bool, acl: Option<&Acl>) -> Result<(), FileError> {
+    let launch = &instance.launch;
+    // A slave copies topics from its master, and lacks only users.
+    if !is_empty || launch.role == Role::Slave && !has_users(acl) {
+        return Ok(());
+    }
+    files::write_file(&path(launch), b"", 0o640, None)
+}
+
+/// Returns whether a master must accept no sends yet. Its file needs the fence before its first start.
+pub fn is_fenced(instance: &Instance) -> bool {
+    let (launch, joins) = (&instance.launch, instance.broker.as_ref().is_some_and(|it| !it.topics_from.is_empty()));
+    joins && launch.role == Role::Master && (path(launch).exists() || !mark::exists(launch))
+}
+
+/// Whether each broker keeps its own users.
+fn has_users(acl: Option<&Acl>) -> bool {
+    acl.is_some_and(|acl| acl.generation == Generation::Two)
+}
+
+fn path(launch: &Launch) -> PathBuf {
+    launch.directory.join("new-master")
+}
+
+pub(super) async fn converge(client: &Client, goal: &Desired, report: &HostReport, changed: &Changed) {
+    for (instance, broker) in new(goal) {
+        let name = &instance.launch.instance;
+        // With a topic come sends. They would time out until a slave replicates.
+        if !report.instances.iter().any(|it| it.instance == *name && could_serve(it)) {
+            continue;
+        }
+        match equip(client, goal, instance, broker).await {
+            // If that fails, the next round finds that nothing is missing.
+            Ok(true) => drop(fs::remove_file(path(&instance.launch)).inspect(|()| changed.notify_one())),
+            Ok(false) => {}
+            Err(error) => debug!(instance = %name, "{name} has no topics yet: {:#}", anyhow::Error::from(error)),
+        }
+    }
+}
+
+fn new(desired: &Desired) -> impl Iterator<Item = (&Instance, &ExpectedBroker)> {
+    let brokers = desired.instances.iter().filter_map(|it| Some((it, it.broker.as_ref()?)));
+    brokers.filter(|(it, _)| path(&it.launch).exists())
+}
+
+/// Whether the broker's group has all that it should. It waits for the masters of all groups that count: one that is away might be the only one
+/// without a topic.
+async fn equip(
+    client: &Client,
+    desired: &Desired,
+    instance: &Instance,
+    broker: &ExpectedBroker,
+) -> Result<bool, MastersError> {
+    let own = Broker::new(client, instance.address.to_string(), TIMEOUT);
+    let counts = |group: &str| {
+        let from = &broker.topics_from;
+        from.is_empty() || from.iter().chain([&broker.group]).any(|it| it.as_str() == group)
+    };
+    let brokers = || desired.brokers.iter().filter(|(group, _)| counts(group.as_str()));
+    let others = brokers().filter(|(_, it)| it.client_address != broker.client_address);
+    for (_, other) in others.filter(|_| has_users(desired.acl.as_ref())) {
+        let other = Broker::new(client, other.address.to_string(), TIMEOUT);
+        MissingUsers::beside(&own, &other).await?.create(&own).await?;
+    }
+    if instance.launch.role == Role::Slave {
+        return Ok(true);
+    }
+    let mut info = masters::view(client, &desired.namesrvs).await?;
+    info.groups.retain(|group, _| counts(group));
+    let is_there = |group: &BrokerName| info.address(group.as_str(), MASTER_ID).is_some();
+    if !brokers().all(|(group, _)| is_there(group)) {
+        return Ok(false);
+    }
+    let masters = masters::masters(client, &info, &desired.cluster).await?;
+    let (own, others): (Vec<_>, Vec<_>) = masters.iter().partition(|master| master.group == broker.group.as_str());
+    let Some(own) = own.first() else { return Ok(false) };
+    let (topics, groups) = (common_topics(own, &others), groups(own, &others));
+    if topics.is_empty() && groups.is_empty() {
+        return Ok(true);
+    }
+    if own.broker.address() == broker.client_address.to_string() {
+        masters::create(&own.broker, &topics, &groups).await?;
+        let (topics, groups) = (topics.len(), groups.len());
+        info!(group = %own.group, "{}: created {topics} topics and {groups} consumer groups, as on the other masters", own.group);
+        return Ok(true);
+    }
+    Ok(false)
+}
+
+/// The topics that every other master has and this one lacks. Which master has another topic is for people to say.
+fn common_topics<'m>(own: &Master, others: &[&'m Master]) -> Vec<&'m TopicConfig> {
+    let Some((first, more)) = others.split_first() else { return Vec::new() };
+    let everywhere = |name: &String| more.iter().all(|other| other.topics.contains_key(name));
+    let lacking = first.topics.iter().filter(|(name, _)| !own.topics.contains_key(*name) && everywhere(name));
+    lacking.map(|(_, topic)| topic).collect()
+}
+
+/// The consumer groups that any other master has and this one lacks.
+fn groups<'m>(own: &Master, others: &[&'m Master]) -> Vec<&'m SubscriptionGroup> {
+    let all: BTreeMap<_, _> = others.iter().flat_map(|other| &other.groups).collect();
+    let lacking = all.into_iter().filter(|(name, _)| is_group_of_users(name) && !own.groups.contains_key(*name));
+    lacking.map(|(_, group)| group).collect()
+}

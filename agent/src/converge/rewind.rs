@@ -1,0 +1,204 @@
+//! Moves the consumers of a master back to the fork, after its log was shortened. Every round of the probe wakes it.
+//! Admission leaves the order; the rules are in `rocketmq_agent_domain::admission::rewind`.
+
+use crate::{
+    host::accounts::Account,
+    probe::{Changed, Service, Services},
+    rocketmq::{
+        acl,
+        remoting::{Broker, Client, RemotingError},
+    },
+    store::{commit_log::LocalLog, rewind},
+};
+use rocketmq_agent_domain::{
+    admission::{
+        offsets::Offsets,
+        rewind::{QueueForks, Reset, Rewind, queues},
+    },
+    desired::{Desired, Instance},
+    health::facts::ServiceFacts,
+    vocabulary::{InstanceName, Role, Timestamp},
+};
+use std::{
+    collections::{BTreeMap, BTreeSet},
+    sync::Arc,
+    time::{Duration, Instant},
+};
+use tokio::sync::watch;
+use tracing::{debug, error, info, warn};
+
+const TIMEOUT: Duration = Duration::from_secs(5);
+/// How long an order lasts once the master answers. Clients ask for routes every 30 s, and send a heartbeat as often.
+const WINDOW: Duration = Duration::from_secs(120);
+
+/// The progress of one order on one process.
+struct Run {
+    /// The pid, and the time of the order.
+    key: (u32, Timestamp),
+    began: Instant,
+    /// The offsets at the first look; `None` before it.
+    first: Option<Offsets>,
+    /// The entries and queueIds that need no further reset.
+    done: BTreeSet<(String, u32)>,
+    forks: QueueForks,
+}
+
+/// A running master.
+struct Master<'m> {
+    instance: &'m Instance,
+    broker: Broker,
+    log: LocalLog,
+    /// It moves consumers at their next pull; otherwise it can only tell those that are connected.
+    resets_itself: bool,
+}
+
+/// Starts the task.
+pub fn spawn(
+    desired: watch::Receiver<Arc<Desired>>,
+    services: watch::Receiver<Services>,
+    mut rounds: watch::Receiver<()>,
+    changed: Changed,
+    account: Option<Account>,
+) {
+    tokio::spawn(async move {
+        let (client, mut runs) = (Client::new(TIMEOUT), BTreeMap::<InstanceName, Run>::new());
+        while rounds.changed().await.is_ok() {
+            let goal = Arc::clone(&desired.borrow());
+            for instance in goal.instances.iter().filter(|it| it.launch.role == Role::Master) {
+                let (name, note) = (&instance.launch.instance, rewind::note(&instance.launch));
+                let (Ok(Some(order)), Some(store)) = (note.read(), &instance.launch.store) else { continue };
+                let Some((pid, resets_itself)) = services.borrow().get(name).and_then(serving) else { continue };
+                acl::renew(&client, goal.acl.as_ref(), &goal.over_tls);
+                let broker = Broker::new(&client, instance.address.to_string(), TIMEOUT);
+                let log = LocalLog::new(store.commit_log.clone(), account);
+                let master = Master { instance, broker, log, resets_itself };
+                let key = (pid, order.at);
+                let kept = runs.remove(name).filter(|run| run.key == key);
+                let mut run = kept.unwrap_or_else(|| Run::new(key));
+                match run.step(&master, &order).await {
+                    Ok(()) if !order.is_applied => changed.notify_one(),
+                    Ok(()) => {}
+                    Err(_) if run.began.elapsed() >= WINDOW && order.is_applied => {
+                        note.remove().unwrap_or_else(|error| warn!("{:#}", anyhow::Error::from(error)));
+                    }
+                    Err(error) if order.is_overdue => debug!(instance = %name, "{name}: no rewind yet: {error:#}"),
+                    // The master is fenced meanwhile, and that must end.
+                    Err(error) if run.began.elapsed() >= WINDOW => {
+                        error!(instance = %name, "{name}: its consumers are not moved back, and may skip messages: {error:#}");
+                        let noted = note.write(&Rewind { is_overdue: true, ..order });
+                        noted.unwrap_or_else(|error| warn!("{:#}", anyhow::Error::from(error)));
+                    }
+                    Err(error) => warn!(instance = %name, "{name}: cannot move its consumers back yet: {error:#}"),
+                }
+                runs.insert(name.clone(), run);
+            }
+        }
+    });
+}
+
+/// Returns the pid of a broker that answers as master, and whether it resets offsets itself.
+fn serving(service: &Service) -> Option<(u32, bool)> {
+    let ServiceFacts::Broker(facts) = &service.facts else { return None };
+    let config = facts.config.known().filter(|config| config.get("brokerId").is_some_and(|id| id == "0"))?;
+    Some((service.pid, config.get("useServerSideResetOffset").is_some_and(|value| value == "true")))
+}
+
+impl Run {
+    fn new(key: (u32, Timestamp)) -> Self {
+        Self { key, began: Instant::now(), first: None, done: BTreeSet::new(), forks: QueueForks::new() }
+    }
+
+    async fn step(&mut self, master: &Master<'_>, order: &Rewind) -> anyhow::Result<()> {
+        let mut present = master.broker.consumer_offsets().await?;
+        let due = self.due(order, &present);
+        self.find_forks(master, order.fork, &due).await?;
+        let (resets, mut next) = (order.resets(&due, &self.forks), Rewind { is_applied: true, ..order.clone() });
+        self.first.get_or_insert_with(|| present.clone());
+        for resets in resets.chunk_by(|one, other| (&one.topic, &one.group) == (&other.topic, &other.group)) {
+            if master.reset(resets, order.at).await? {
+                self.done.extend(resets.iter().map(|reset| (reset.entry(), reset.queue)));
+            }
+        }
+        for table in [&mut next.ceilings, &mut present] {
+            for reset in &resets {
+                table.entry(reset.entry()).or_default().insert(reset.queue, reset.offset);
+            }
+        }
+        next.forget_moved(&present);
+        let (name, note) = (&master.instance.launch.instance, rewind::note(&master.instance.launch));
+        if !order.is_applied {
+            let (all, beyond) = (resets.len(), resets.iter().filter(|reset| reset.was_beyond).count());
+            info!(instance = %name, "{name}: set {all} consumer offsets, {beyond} of them back to the fork at {}", order.fork);
+        }
+        match () {
+            // A newer order came meanwhile.
+            () if note.read()?.as_ref() != Some(order) => {}
+            () if order.is_applied && self.began.elapsed() >= WINDOW => note.remove()?,
+            () if next != *order => note.write(&next)?,
+            () => {}
+        }
+        Ok(())
+    }
+
+    /// Returns the present offsets that need a reset.
+    fn due(&self, order: &Rewind, present: &Offsets) -> Offsets {
+        let mut due = Offsets::new();
+        for (topic, group, queue, offset) in queues(present) {
+            let key = (format!("{topic}@{group}"), queue);
+            let is_in = |table: &Offsets| table.get(&key.0).is_some_and(|queues| queues.contains_key(&queue));
+            let is_late = order.may_lack_groups && self.first.as_ref().is_some_and(|first| !is_in(first));
+            if (!order.is_applied || is_in(&order.ceilings) || is_late) && !self.done.contains(&key) {
+                due.entry(key.0).or_default().insert(queue, offset);
+            }
+        }
+        due
+    }
+
+    /// Finds where queues stood at the fork: at their first message behind it, or else at their end.
+    async fn find_forks(&mut self, master: &Master<'_>, fork: u64, due: &Offsets) -> anyhow::Result<()> {
+        let mut ends = QueueForks::new();
+        for (topic, _, queue, _) in queues(due) {
+            let key = (topic.to_owned(), queue);
+            if !self.forks.contains_key(&key) && !ends.contains_key(&key) {
+                ends.insert(key, master.broker.max_offset(topic, queue).await?);
+            }
+        }
+        if !ends.is_empty() {
+            // Read the log after the ends, so that it has every message that they count.
+            let first = master.log.queues_at(fork).await?;
+            self.forks.extend(ends.into_iter().map(|(key, end)| {
+                let fork = first.get(&key).map_or(end, |first| end.min(*first));
+                (key, fork)
+            }));
+        }
+        Ok(())
+    }
+}
+
+impl Master<'_> {
+    /// Sets the offsets of one group in one topic. Returns whether its running consumers will follow.
+    async fn reset(&self, resets: &[Reset], at: Timestamp) -> Result<bool, RemotingError> {
+        for reset in resets {
+            // The broker refuses an offset whose message has expired, and a topic or group that is gone.
+            if !self.resets_itself || !is_taken(self.broker.reset_queue(reset).await)? {
+                is_taken(self.broker.set_offset(&reset.group, &reset.topic, reset.queue, reset.offset).await)?;
+            }
+        }
+        let Some(first) = resets.first().filter(|_| !self.resets_itself) else { return Ok(true) };
+        is_taken(self.broker.reset_consumers(&first.topic, &first.group, at).await)
+    }
+}
+
+/// Returns whether the broker did what it was asked.
+///
+/// # Errors
+/// It did not answer, or does not accept the agent.
+fn is_taken(answer: Result<(), RemotingError>) -> Result<bool, RemotingError> {
+    match answer {
+        Err(error) if error.response_code().is_some() && error.unauthorized().is_none() => {
+            debug!("a consumer offset is not set: {error}");
+            Ok(false)
+        }
+        answer => answer.map(|()| true),
+    }
+}

@@ -1,0 +1,26 @@
+//! Carries out the operations of the committed document, without the command that asked for them. The rules are in
+//! `rocketmq_agent_domain::operations`.
+
+mod questions;
+mod runner;
+mod trial;
+pub mod undrain;
+
+use crate::{control::Doors, sync::RemoteReports};
+use rocketmq_agent_domain::health::report::{HostReport, OperationReport};
+use std::sync::Arc;
+use tokio::sync::watch;
+
+/// Starts the tasks if the hosts share a document. Returns the operations that run, for the report.
+pub fn spawn(
+    doors: Doors,
+    report: watch::Receiver<Option<Arc<HostReport>>>,
+    reports: Option<Arc<RemoteReports>>,
+) -> watch::Receiver<Vec<OperationReport>> {
+    let (shown, seen) = watch::channel(Vec::new());
+    if let Some(handle) = doors.sync.clone() {
+        tokio::spawn(trial::watch(handle.clone(), doors.audit.clone()));
+        tokio::spawn(runner::Runner::new(doors, handle, reports, shown).run(report));
+    }
+    seen
+}

@@ -1,0 +1,28 @@
+//! Asks the brokers what a step needs to know.
+
+use crate::rocketmq::{downgrade, unread};
+use rocketmq_agent_domain::{
+    language::Text,
+    operations::step::Question,
+    register::document::Document,
+    topology::{self, Topology},
+};
+
+/// Returns what was found; `None` for nothing.
+pub(super) async fn answer(question: &Question, document: &Document, topology: &Topology) -> Option<Text> {
+    let placement = document.placement();
+    match question {
+        Question::Backlog(group) => unread::backlog_on(group, topology, placement).await.ok().flatten(),
+        Question::Unread(group) => {
+            let found = match unread::unread_on(group, topology, placement).await {
+                Ok(found) if found.is_empty() => unread::never_read(group, topology, placement).await,
+                found => found,
+            };
+            found.map_or_else(|error| Some(unread::uncounted(group, &error)), |found| unread::in_words(group, &found))
+        }
+        Question::Downgrade(text) => {
+            let before = topology::read_with(text, &placement.addresses).ok()?;
+            downgrade::obstacles(document, &before).await.into_iter().next()
+        }
+    }
+}

@@ -1,0 +1,104 @@
+//! Reverts a change that nobody confirmed, by proposing the document before it again. Every config host does this by
+//! its own clock and from its own disk, so no particular host has to survive. The register makes one change of all
+//! proposals. A release stays if the one before cannot read what it has stored.
+
+use crate::{
+    control::audit::{Audit, Line, Who},
+    host::clock,
+    rocketmq::downgrade,
+    sync::{Ended, Handle, proposal},
+};
+use rocketmq_agent_domain::register::{
+    ChangeOutcome, Entry,
+    document::{Change, Document, Trial},
+};
+use std::time::Duration;
+use tokio::time::sleep;
+use tracing::{info, warn};
+
+/// The longest wait before checking again, because somebody may set the clock meanwhile.
+const LONGEST_WAIT: Duration = Duration::from_secs(30);
+/// The head start that each config host gives the one before it.
+const APART: Duration = Duration::from_secs(3);
+/// The pause between two tries.
+const PAUSE: Duration = Duration::from_secs(5);
+
+/// Watches the document in force for as long as the agent runs.
+pub(super) async fn watch(handle: Handle, audit: Audit) {
+    let mut view = handle.view.clone();
+    loop {
+        let held = view.borrow_and_update().held.clone();
+        let rest = held.as_ref().and_then(|entry| rest(entry, &handle));
+        match (held, rest) {
+            (Some(held), Some(Duration::ZERO)) => {
+                if handle.has_majority().await {
+                    revert(&handle, &held, &audit).await;
+                }
+                sleep(PAUSE).await;
+            }
+            (_, rest) => {
+                let over = rest.map_or(LONGEST_WAIT, |rest| rest.min(LONGEST_WAIT));
+                // Both are cancel-safe.
+                tokio::select! {
+                    changed = view.changed() => if changed.is_err() { return },
+                    () = sleep(over) => {}
+                }
+            }
+        }
+    }
+}
+
+/// Returns how long this host must still wait; `None` if it has nothing to revert.
+fn rest(held: &Entry, handle: &Handle) -> Option<Duration> {
+    let Trial { until, .. } = held.document().trial()?;
+    // An upgrade ends its own trials, unless its file is one that this host cannot work from.
+    if held.document().upgrade().is_some() && handle.state().runs == Some(held.mark().generation) {
+        return None;
+    }
+    let place = held.document().config_hosts().iter().position(|host| host == handle.book.me())?;
+    let turn = until + APART * u32::try_from(place).ok()?;
+    Some(turn.since(clock::now()))
+}
+
+async fn revert(handle: &Handle, held: &Entry, audit: &Audit) {
+    let number = held.mark().generation;
+    let (verb, document) = match document(handle, held).await {
+        Ok(document) => document,
+        Err(why) => return warn!("generation {number} was not confirmed, and cannot be taken back here: {why}"),
+    };
+    let who = Who::from_uid(rustix::process::geteuid().as_raw());
+    let what = format!("generation {number}");
+    let line = Line::asked(who, "rocketmq-agent", verb, what, "nobody confirmed it");
+    match handle.propose(document.clone()).await {
+        Ended::Decided(ChangeOutcome::Committed { .. }) => {
+            let outcome = text!("committed as generation {}", "已提交为第 {} 代", document.generation());
+            audit.note(Line { outcome, ..line });
+        }
+        // Another host may have reverted it, or somebody may have confirmed it. The document in force tells which.
+        other => info!("generation {number} is not taken back by this host: {other:?}"),
+    }
+}
+
+/// Returns the document that ends a trial, with the verb for the audit log.
+async fn document(handle: &Handle, held: &Entry) -> Result<(&'static str, Document), String> {
+    let words = |error: anyhow::Error| format!("{error:#}");
+    let trial = held.document().trial().ok_or("it holds")?;
+    let history = handle.history().map_err(|error| words(error.into()))?;
+    let before = history.iter().find(|entry| entry.mark().hash == trial.back_to);
+    let before = before.ok_or("this host never held the document before it")?.document();
+    let change = Change {
+        author: "rocketmq-agent".to_owned(),
+        host: handle.book.me().clone(),
+        time: clock::now(),
+        message: format!("nobody confirmed generation {}", held.mark().generation),
+    };
+    if let Ok(topology) = before.topology()
+        && let Some(why) = downgrade::obstacles(held.document(), &topology).await.first()
+    {
+        let message = format!("{}, but it stays: {why}", change.message);
+        warn!("{message}");
+        let kept = proposal::confirming(held, Change { message, ..change });
+        return Ok(("confirm", kept.map_err(|error| words(error.into()))?));
+    }
+    Ok(("take back", proposal::reverting(held, before, change).map_err(|error| words(error.into()))?))
+}

@@ -1,0 +1,389 @@
+//! One round of questions. All are asked at the same time, each with a time limit, over kept connections.
+
+use super::{
+    Pids, Service, Services, TIMEOUT,
+    answers::{connections, lost_address, others},
+    controllers::Controllers,
+    copied::Copied,
+    namesrvs::{Namesrvs, Views},
+    pairs,
+    replication::{Replication, see_all},
+    services::{self, has_master},
+    silence::{Track, is_new},
+    topics::Topics,
+};
+use crate::{
+    host::{machine, web},
+    rocketmq::{
+        acl,
+        remoting::{Broker, Client, ClusterInfo, HA_HEARTBEAT, SyncState, WakeUp},
+    },
+    store::disk_gate,
+    supervise::sockets::Sockets,
+};
+use futures_util::future::{join, join_all};
+use rocketmq_agent_domain::{
+    desired::{Desired, Elections, ExpectedBroker, Instance, send_fence},
+    health::{
+        facts::{BrokerFacts, HaConnection, MemberFacts, Runtime, ServiceFacts, SyncState as InSync},
+        forecast::DiskTrend,
+        hang::Others,
+        lag::LagClock,
+    },
+    rocketmq::{flush, online::PERMISSION},
+    vocabulary::{Fact, HostName, InstanceName, Role},
+};
+use std::{
+    collections::{BTreeMap, BTreeSet},
+    time::{Duration, Instant},
+};
+
+/// The configuration is read back at least this often, because anybody can change it online.
+const CONFIG_EVERY: Duration = Duration::from_secs(30);
+
+/// Keys that the agent reads although the cluster file need not set them.
+const WATCHED: [&str; 7] = [
+    PERMISSION,
+    HA_HEARTBEAT,
+    send_fence::KEY.name(),
+    flush::KEY,
+    flush::MARKER,
+    flush::POOL,
+    "useServerSideResetOffset",
+];
+
+/// The configuration that a process was last seen to run with.
+struct ReadBack {
+    pid: u32,
+    at: Instant,
+    config: BTreeMap<String, String>,
+}
+
+/// Keeps connections, and answers that need not be asked for in every round.
+pub(super) struct Asker {
+    client: Client,
+    /// The client for instances that serve web pages; `None` if it could not be set up.
+    web: Option<reqwest::Client>,
+    configs: BTreeMap<InstanceName, ReadBack>,
+    /// One for each member that a broker replicates with.
+    replication: BTreeMap<InstanceName, Vec<Replication>>,
+    tracks: BTreeMap<InstanceName, Track>,
+    lags: BTreeMap<(InstanceName, HostName), LagClock>,
+    disks: BTreeMap<InstanceName, DiskTrend>,
+    topics: Topics,
+    copied: Copied,
+    began: Instant,
+}
+
+impl Default for Asker {
+    fn default() -> Self {
+        Self {
+            client: Client::new(TIMEOUT),
+            web: web::to_agents(TIMEOUT).ok(),
+            configs: BTreeMap::new(),
+            replication: BTreeMap::new(),
+            tracks: BTreeMap::new(),
+            lags: BTreeMap::new(),
+            disks: BTreeMap::new(),
+            topics: Topics::default(),
+            copied: Copied::default(),
+            began: Instant::now(),
+        }
+    }
+}
+
+/// The answers of one instance.
+struct Asked {
+    facts: ServiceFacts,
+    /// The configuration, if it was read in this round.
+    config: Option<BTreeMap<String, String>>,
+    /// Whether it answered at all, even with a refusal.
+    answered: bool,
+}
+
+impl Asker {
+    /// Asks every running instance. Also returns whether a NameServer has a master of the cluster.
+    pub(super) async fn round(&mut self, desired: &Desired, pids: &Pids) -> (Services, Fact<bool>) {
+        acl::renew(&self.client, desired.acl.as_ref(), &desired.over_tls);
+        let (namesrvs, controllers) =
+            join(Namesrvs::ask(&self.client, desired), Controllers::ask(&self.client, desired)).await;
+        let views = &namesrvs.views;
+        let running = desired.instances.iter().filter_map(|i| Some((i, *pids.get(&i.launch.instance)?)));
+        let running: Vec<(&Instance, u32)> = running.collect();
+        let mut ha = self.replication(&running);
+        self.settle(&running, &mut ha).await;
+        let asked = running.iter().map(|(instance, pid)| async {
+            if instance.launch.role == Role::Namesrv {
+                return self.namesrv(instance, *pid, desired, &namesrvs, &controllers).await;
+            }
+            self.one(instance, *pid, views, &controllers, &ha).await
+        });
+        let asked = join_all(asked).await;
+        let mut services = Services::new();
+        for ((instance, pid), Asked { mut facts, config, answered }) in running.into_iter().zip(asked) {
+            let name = instance.launch.instance.clone();
+            let answered = answered || config.is_some();
+            if let Some(config) = config {
+                self.configs.insert(name.clone(), ReadBack { pid, at: Instant::now(), config });
+            }
+            if let (ServiceFacts::Broker(broker), Some(expected)) = (&mut facts, &instance.broker) {
+                self.note(instance, expected, broker);
+                broker.missing_topics = match instance.launch.role {
+                    Role::Slave => self.copied.look(&self.client, &name, pid, expected).await,
+                    _ => self.topics.look(&self.client, &name, pid, expected, views).await,
+                };
+            }
+            let track = self.tracks.entry(name.clone()).or_insert_with(|| Track::new(pid));
+            let silence =
+                track.look(pid, instance.address, answered, || others_of(instance, &facts, views, &controllers)).await;
+            services.insert(name, Service { pid, facts, silence });
+        }
+        (services, has_master(views, &desired.cluster))
+    }
+
+    /// Makes the next round read every configuration again.
+    pub(super) fn forget_configs(&mut self) {
+        self.configs.clear();
+    }
+
+    /// Adds the facts that need more than one round, such as trends.
+    fn note(&mut self, instance: &Instance, expected: &ExpectedBroker, facts: &mut BrokerFacts) {
+        let name = &instance.launch.instance;
+        let now = self.began.elapsed();
+        if let Fact::Known(Runtime { disk_used: Some(used), filling, .. }) = &mut facts.runtime {
+            *filling = self.disks.entry(name.clone()).or_default().see(now, *used);
+        }
+        let own = facts.runtime.known().map(|own| own.max_offset);
+        let replication = self.replication.entry(name.clone()).or_default().iter_mut();
+        for ((pair, partner), replication) in facts.pairs.iter_mut().zip(&expected.partners).zip(replication) {
+            pair.ha_reconnects = replication.reconnects();
+            if let (Some(own), Fact::Known(partner_has)) = (own, &pair.partner) {
+                let other = partner_has.max_offset;
+                let (slave, master) = if expected.master().is_some() { (own, other) } else { (other, own) };
+                let clock = self.lags.entry((name.clone(), partner.host.clone())).or_default();
+                pair.behind_for = Some(clock.see(now, master, slave));
+            }
+        }
+    }
+
+    /// Returns the replication connections of each broker, one for each member that it replicates with.
+    fn replication(&mut self, running: &[(&Instance, u32)]) -> BTreeMap<InstanceName, Vec<Fact<HaConnection>>> {
+        let mut sockets = None;
+        let mut found = BTreeMap::new();
+        for (instance, pid) in running {
+            let Some(expected) = instance.broker.as_ref().filter(|it| !it.partners.is_empty()) else { continue };
+            let name = instance.launch.instance.clone();
+            let replication = self.replication.entry(name.clone()).or_default();
+            replication.resize_with(expected.partners.len(), Replication::default);
+            let seen = if replication.iter().all(|it| it.is_held(*pid)) {
+                replication.iter_mut().map(Replication::still).collect()
+            } else if self.tracks.get(&name).is_some_and(|track| track.is_closed(*pid)) {
+                // A starting broker replicates with nobody, and needs the CPU that a listing would take.
+                see_all(replication, *pid, Fact::Known(Vec::new()))
+            } else {
+                // Read the sockets at most once per round: with thousands of clients the table is long.
+                let sockets = sockets.get_or_insert_with(|| Fact::from(Sockets::read()));
+                see_all(replication, *pid, connections(instance, *pid, expected, sockets))
+            };
+            found.insert(name, seen);
+        }
+        found
+    }
+
+    /// Ends the settling of new connections over which the master already replicates.
+    async fn settle(&mut self, running: &[(&Instance, u32)], ha: &mut BTreeMap<InstanceName, Vec<Fact<HaConnection>>>) {
+        for (instance, _) in running {
+            let name = &instance.launch.instance;
+            let (Some(seen), Some(all)) = (ha.get_mut(name), self.replication.get_mut(name)) else { continue };
+            if seen.contains(&Fact::Known(HaConnection::Settling)) && pairs::have_reported(&self.client, instance).await
+            {
+                let settling = seen.iter_mut().zip(all).filter(|(it, _)| **it == Fact::Known(HaConnection::Settling));
+                settling.for_each(|(seen, replication)| *seen = replication.settled());
+            }
+        }
+    }
+
+    async fn one(
+        &self,
+        instance: &Instance,
+        pid: u32,
+        views: &Views,
+        controllers: &Controllers,
+        ha: &BTreeMap<InstanceName, Vec<Fact<HaConnection>>>,
+    ) -> Asked {
+        let Some(expected) = &instance.broker else {
+            if instance.launch.role == Role::Controller {
+                let (facts, answered) = controllers.facts(instance.address);
+                return Asked { facts: ServiceFacts::Controller(facts), config: None, answered };
+            }
+            let (facts, answered) = services::ask(&self.client, self.web.as_ref(), instance).await;
+            return Asked { facts, config: None, answered };
+        };
+        let broker = Broker::new(&self.client, instance.address.to_string(), TIMEOUT);
+        let connections = ha.get(&instance.launch.instance).map_or(&[][..], Vec::as_slice);
+        // A master without a slave may be told at any moment to go on alone.
+        let stands = |it: &Fact<HaConnection>| *it == Fact::Known(HaConnection::Standing);
+        let is_settled = expected.replicas.is_none() || connections.iter().all(stands);
+        let kept = self.configs.get(&instance.launch.instance).filter(|kept| {
+            is_settled && kept.pid == pid && kept.at.elapsed() < CONFIG_EVERY && agrees(&kept.config, expected)
+        });
+        let ask_config = async {
+            match kept {
+                Some(kept) => (Fact::Known(kept.config.clone()), None),
+                None => match broker.config().await {
+                    Ok(config) => {
+                        let live: BTreeSet<&str> = expected.live.keys().map(|key| key.name()).collect();
+                        let is_ours = |key: &String| {
+                            WATCHED.contains(&key.as_str())
+                                || expected.config.contains_key(key)
+                                || live.contains(key.as_str())
+                        };
+                        let ours: BTreeMap<_, _> = config.into_iter().filter(|(key, _)| is_ours(key)).collect();
+                        (Fact::Known(ours.clone()), Some(ours))
+                    }
+                    Err(error) => (Fact::from(Err(error)), None),
+                },
+            }
+        };
+        let offsets = async {
+            let (own, partners) = pairs::ask(&self.client, &broker, expected).await;
+            let members = match &expected.elections {
+                Some(elections) => Some(self.members(expected, elections, controllers).await),
+                None => None,
+            };
+            (own, partners, members)
+        };
+        let (((mut runtime, answered, unauthorized), partners, members), (config, read)) =
+            join(offsets, ask_config).await;
+        let registered = views.iter().map(|(address, view)| (*address, addresses_of(view, expected))).collect();
+        if let (Fact::Known(runtime), Some(store)) = (&mut runtime, &instance.launch.store)
+            && config.known().is_some_and(send_fence::says_so)
+        {
+            runtime.gap = disk_gate::gap(store, runtime.max_offset);
+        }
+        let permission = config.known().and_then(|config| config.get(PERMISSION)?.parse().ok());
+        let lost_address = config.known().and_then(|config| lost_address(config, &expected.config, machine::addresses));
+        let facts = BrokerFacts {
+            runtime,
+            config,
+            registered,
+            pairs: pairs::facts(partners, connections),
+            members,
+            unauthorized,
+            permission,
+            missing_topics: BTreeSet::new(),
+            lost_address,
+        };
+        Asked { facts: ServiceFacts::Broker(Box::new(facts)), config: read, answered }
+    }
+
+    /// Asks the other members of a group that elects its master. The member itself is asked first, so that timing never
+    /// makes a lag negative.
+    async fn members(
+        &self,
+        expected: &ExpectedBroker,
+        elections: &Elections,
+        controllers: &Controllers,
+    ) -> MemberFacts {
+        let asked = join_all(elections.others.iter().map(|other| async {
+            let broker = Broker::new(&self.client, other.address.to_string(), TIMEOUT);
+            (other.client_address, others(broker.log_ends().await))
+        }));
+        let in_sync = |state: &SyncState| InSync {
+            in_sync: state.in_sync_replicas.iter().map(|it| it.broker_address.clone()).collect(),
+        };
+        let sync = elections.by_controllers.then(|| match controllers.states.get(expected.group.as_str()) {
+            Some(Fact::Known(state)) => Fact::Known(in_sync(state)),
+            Some(Fact::Unknown(why)) => Fact::Unknown(why.clone()),
+            None => Fact::Unknown(text!("the controllers have not been asked", "没有询问过 controller")),
+        });
+        MemberFacts { others: asked.await.into_iter().collect(), sync }
+    }
+
+    async fn namesrv(
+        &self,
+        instance: &Instance,
+        pid: u32,
+        desired: &Desired,
+        namesrvs: &Namesrvs,
+        controllers: &Controllers,
+    ) -> Asked {
+        let is_new = || is_new(self.tracks.get(&instance.launch.instance), pid, Instant::now());
+        let (lacks, answered) = namesrvs.facts(&self.client, instance.address, desired, is_new).await;
+        let inside = instance.launch.controller_inside().map(|address| controllers.facts(address).0);
+        Asked { facts: ServiceFacts::Namesrv(lacks, inside), config: None, answered }
+    }
+}
+
+/// Returns whether the others answer: the other member of a broker's group, or the other NameServers.
+fn others_of(instance: &Instance, facts: &ServiceFacts, views: &Views, controllers: &Controllers) -> Others {
+    match facts {
+        // Proxies and jars work independently of each other.
+        ServiceFacts::Proxy(_) | ServiceFacts::Jar(_) => Others::Nobody,
+        ServiceFacts::Controller(_) => Others::Unknown(text!(
+            "the controllers elect another leader themselves",
+            "controller 会自己选出另一个领导者"
+        )),
+        ServiceFacts::Broker(broker) => {
+            match broker.pairs.iter().map(|pair| &pair.partner).max_by_key(|it| it.known().is_some()) {
+                None if broker.members.is_some() => others_of_member(instance, broker),
+                None => Others::Nobody,
+                Some(Fact::Known(_)) => Others::Answer,
+                Some(Fact::Unknown(why)) => {
+                    Others::Unknown(text!("the other member of its group: {why}", "它所在组的另一个成员：{why}"))
+                }
+            }
+        }
+        ServiceFacts::Namesrv(..)
+            if instance.launch.controller_inside().is_some_and(|inside| !controllers.do_without(inside)) =>
+        {
+            Others::Unknown(text!(
+                "too few of the other controllers answer to elect a leader",
+                "其他 controller 中回答的太少，选不出领导者"
+            ))
+        }
+        ServiceFacts::Namesrv(..) => {
+            let mut others = views.iter().filter(|(address, _)| **address != instance.address).peekable();
+            match (others.peek().is_none(), others.any(|(_, view)| view.known().is_some())) {
+                (true, _) => Others::Nobody,
+                (_, true) => Others::Answer,
+                _ => Others::Unknown(text!("no other NameServer answers", "没有其他 NameServer 回答")),
+            }
+        }
+    }
+}
+
+/// Returns whether enough other members answer to elect another master.
+fn others_of_member(instance: &Instance, facts: &BrokerFacts) -> Others {
+    let elections = instance.broker.as_ref().and_then(|broker| broker.elections.as_ref());
+    let (Some(elections), Some(members)) = (elections, &facts.members) else { return Others::Nobody };
+    let answering = members.others.values().filter(|other| other.known().is_some()).count();
+    match answering >= elections.least {
+        true => Others::Answer,
+        false => Others::Unknown(text!(
+            "other members of its group that answer: {answering}; needed: {}",
+            "它所在组的其他成员中有 {answering} 个回答，而需要 {} 个",
+            elections.least
+        )),
+    }
+}
+
+fn agrees(config: &BTreeMap<String, String>, expected: &ExpectedBroker) -> bool {
+    let is_its_own =
+        expected.config.contains_key(PERMISSION) || config.get(PERMISSION).is_none_or(|permission| permission == "6");
+    is_its_own
+        && WakeUp::of(config) != WakeUp::Unfinished
+        && !send_fence::says_so(config)
+        && expected.config.iter().all(|(key, wanted)| config.get(key) == Some(wanted))
+        && expected.live.iter().all(|(key, wanted)| config.get(key.name()).is_none_or(|found| found == wanted))
+}
+
+fn addresses_of(view: &Fact<ClusterInfo>, expected: &ExpectedBroker) -> Fact<BTreeMap<u64, String>> {
+    match view {
+        Fact::Known(info) => {
+            let group = info.groups.get(expected.group.as_str());
+            Fact::Known(group.map(|group| group.addresses.clone()).unwrap_or_default())
+        }
+        Fact::Unknown(why) => Fact::Unknown(why.clone()),
+    }
+}

@@ -1,0 +1,283 @@
+//! Tests operations whose command dies half way, and whose other host is lost half way.
+
+use crate::{
+    lab::Lab,
+    members::{key_of, until_it_has_the_topic},
+    one_file::{FILE, apply_with},
+    real::{LONG, poll, until, zip},
+    silence::all_is_well,
+    vm::{self, Vm},
+    workload::Workload,
+};
+use rocketmq_agent_domain::rocketmq::online::PERMISSION;
+
+const GROUP: &str = "broker-b";
+
+/// Runs a command of the agent that must succeed.
+fn ok(vm: &Vm, words: &str) -> String {
+    vm.ok(&["sh", "-c", &format!("rocketmq-agent {words}")])
+}
+
+fn said(vm: &Vm, words: &str) -> String {
+    vm::text(&vm.exec(&["sh", "-c", &format!("rocketmq-agent {words}")]))
+}
+
+/// Starts a command on a host, and kills it as soon as the operation is half way.
+fn interrupt(lab: &Lab, host: &str, words: &str, is_half_way: impl FnMut() -> bool) {
+    let vm = lab.host(host);
+    let mut command = vm.begin_killable(&format!("{words} --yes"));
+    until(LONG, &format!("{words} is half way"), is_half_way);
+    vm.kill_the_command();
+    assert!(!command.wait().unwrap().success());
+}
+
+fn is_fenced(lab: &Lab, host: &str, group: &str) -> bool {
+    key_of(lab, host, group, PERMISSION).is_some_and(|permission| permission == "4")
+}
+
+fn runs(lab: &Lab, name: &str) -> bool {
+    lab.cluster("vm1").is_ok_and(|report| report.operations().iter().any(|it| it.name == name))
+}
+
+/// Waits until `operation show` prints these words.
+fn until_shown(lab: &Lab, name: &str, words: &str) {
+    poll(3 * LONG, &format!("{name} shows {words}"), || {
+        let shown = said(&lab.vms[0], &format!("operation show {name}"));
+        assert!(shown.contains(words) || !shown.contains("has ended without"), "{shown}");
+        if shown.contains(words) { Ok(()) } else { Err(shown) }
+    });
+}
+
+fn until_done(lab: &Lab, name: &str) {
+    until_shown(lab, name, &format!("{name} is done"));
+}
+
+/// Runs the command that `explain` names, which begins with these words.
+fn follow_the_advice(vm: &Vm, start: &str) -> String {
+    let command = poll(LONG, &format!("explain names {start}"), || {
+        let advice = said(vm, "explain").split_whitespace().collect::<Vec<_>>().join(" ");
+        let named =
+            advice.split('`').filter_map(|it| it.strip_prefix("rocketmq-agent ")).find(|it| it.starts_with(start));
+        named.map(str::to_owned).ok_or(advice.clone())
+    });
+    ok(vm, &format!("{command} --yes"))
+}
+
+fn no_send_has_failed(lab: &Lab, mut clients: Workload) {
+    let mut verdict = clients.all_is_delivered(lab);
+    verdict.failed.remove("ordered");
+    assert!(verdict.failed.is_empty(), "{:?}", verdict.failed);
+}
+
+pub fn a_switchover_outlives_its_command_and_both_agents(lab: &mut Lab) {
+    let mut clients = Workload::start(lab, "switched");
+    until_it_has_the_topic(lab, "vm1", GROUP);
+    interrupt(lab, "vm1", "group switchover broker-b", || is_fenced(lab, "vm2", GROUP));
+    let vm2 = lab.host("vm2");
+    for view in ["status", "events", "explain", "operation list"] {
+        let shown = said(vm2, view);
+        println!("{shown}");
+        assert!(shown.contains("operation switchover-broker-b"), "{view}");
+    }
+    let refused = said(vm2, "host drain vm1 --yes");
+    assert!(refused.contains("switchover-broker-b of uid 0 on vm1 is still running"), "{refused}");
+    lab.vms.iter().for_each(|vm| drop(vm.ok(&["systemctl", "kill", "--signal=KILL", "rocketmq-agent"])));
+    until(LONG, "the agents are back", || runs(lab, "switchover-broker-b") && lab.cluster("vm2").is_ok());
+    let followed = ok(vm2, "group switchover broker-b --yes");
+    println!("{followed}");
+    assert!(followed.contains("is running already") && followed.contains("broker-b: vm1 is its master"));
+    lab.until_ready();
+    assert_eq!(lab.master_of(GROUP), "vm1");
+    clients.until_acknowledged_by(GROUP, 200);
+    no_send_has_failed(lab, clients);
+}
+
+pub fn an_aborted_switchover_gives_the_master_its_writers_back(lab: &mut Lab) {
+    let (before, master) = (lab.pids(), lab.master_of("broker-a"));
+    interrupt(lab, "vm1", "group switchover broker-a", || is_fenced(lab, master, "broker-a"));
+    ok(&lab.vms[1], "operation abort switchover-broker-a --yes -m later");
+    until_shown(lab, "switchover-broker-a", "aborted it (later)");
+    until(LONG, "the master accepts messages again", || !is_fenced(lab, master, "broker-a"));
+    lab.until_ready();
+    assert_eq!(lab.pids(), before);
+}
+
+/// Both masters are on vm1.
+pub fn a_rebalance_waits_for_a_lost_host_while_its_master_takes_sends(lab: &mut Lab) {
+    let mut clients = Workload::start(lab, "spread");
+    interrupt(lab, "vm2", "cluster rebalance", || is_fenced(lab, "vm1", GROUP));
+    lab.vm("vm2").power_off();
+    until(LONG, "the master accepts messages again", || !is_fenced(lab, "vm1", GROUP));
+    clients.until_acknowledged_by(GROUP, 200);
+    lab.vm("vm2").boot();
+    until_done(lab, "rebalance");
+    assert_eq!(lab.master_of(GROUP), "vm2");
+    all_is_well(lab, clients);
+}
+
+/// The drain outlives its command, and its end needs no majority.
+pub fn a_drained_host_serves_by_one_command_when_the_other_is_lost(lab: &mut Lab) {
+    interrupt(lab, "vm1", "host drain vm2", || is_fenced(lab, "vm2", GROUP));
+    lab.vm("vm1").power_off();
+    println!("{}", follow_the_advice(lab.host("vm2"), "host undrain vm2"));
+    until(LONG, "the master accepts messages again", || !is_fenced(lab, "vm2", GROUP));
+    lab.vm("vm1").boot();
+    lab.until_ready();
+    until(LONG, "the operation has ended", || !runs(lab, "drain-vm2"));
+}
+
+pub fn clients_send_again_after_the_undrain_beside_a_lost_host(lab: &mut Lab) {
+    let mut clients = Workload::start(lab, "undrained");
+    interrupt(lab, "vm1", "host drain vm2 --keep", || is_fenced(lab, "vm2", GROUP));
+    until_shown(lab, "drain-vm2", "vm2 can be switched off");
+    lab.vm("vm1").power_off();
+    follow_the_advice(lab.host("vm2"), "host undrain vm2");
+    lab.host("vm2").ok(&["systemctl", "restart", "rocketmq-agent"]);
+    clients.until_acknowledged_by(GROUP, 200);
+    lab.vm("vm1").boot();
+    all_is_well(lab, clients);
+}
+
+pub fn an_undrain_ends_without_its_command_when_the_host_is_in_sync(lab: &mut Lab) {
+    ok(&lab.vms[0], "host drain vm2 --keep --yes");
+    ok(&lab.vms[1], "stop broker-a --now");
+    interrupt(lab, "vm1", "host undrain vm2", || runs(lab, "undrain-vm2"));
+    until_shown(lab, "undrain-vm2", "broker-a on vm2 is not ready");
+    ok(&lab.vms[1], "start broker-a");
+    lab.until_ready();
+}
+
+pub fn a_promotion_outranks_a_drain_a_pause_and_a_trial(lab: &mut Lab) {
+    let mut clients = Workload::start(lab, "outranks");
+    until_it_has_the_topic(lab, "vm1", GROUP);
+    let vm1 = lab.host("vm1");
+    ok(vm1, "host drain vm1 --yes");
+    ok(vm1, "pause -m look");
+    let tried = apply_with(vm1, &format!("{}# tried\n", vm1.read(FILE)), &["--confirm-within", "1h"]);
+    assert!(tried.status.success(), "{}", vm::text(&tried));
+    lab.vm("vm2").power_off();
+    let preview = poll(LONG, "the promotion is possible", || {
+        let preview = said(lab.host("vm1"), "group promote broker-b --dry-run");
+        if preview.contains("the drain of vm1 ends") { Ok(preview) } else { Err(preview) }
+    });
+    assert!(preview.contains("the change that is on trial stays"), "{preview}");
+    lab.promote("vm1", GROUP);
+    clients.until_acknowledged_by(GROUP, 200);
+    lab.vm("vm2").boot();
+    resend_what_was_given_up(lab);
+    all_is_well(lab, clients);
+}
+
+/// A master whose slave is drained or restarts acknowledges alone, and `--accept-loss` gives those messages up.
+fn resend_what_was_given_up(lab: &Lab) {
+    lab.until_ready();
+    let warnings = lab.instance("vm2", GROUP).unwrap().warnings;
+    for warning in warnings.iter().filter(|it| it.id == "messages-set-aside") {
+        lab.host("vm2").ok(&["sh", "-c", warning.fix.split('`').nth(1).unwrap()]);
+    }
+}
+
+fn bring_the_next_release(lab: &Lab) -> &'static str {
+    lab.vms.iter().for_each(|vm| vm.copy_in(&zip("5.5.1"), "opt/next.zip"));
+    "upgrade 5.5.1 --source /opt/next.zip --observe 5s"
+}
+
+fn runs_the_next_release(lab: &Lab, host: &str, group: &str) -> bool {
+    lab.instance(host, group).is_ok_and(|it| it.version.as_deref() == Some("V5_5_1"))
+}
+
+/// The file leaves restarts to the operator.
+pub fn an_upgrade_ends_without_its_command(lab: &mut Lab) {
+    let (clients, upgrade) = (Workload::start(lab, "upgraded"), bring_the_next_release(lab));
+    interrupt(lab, "vm1", upgrade, || runs(lab, "upgrade-5.5.1"));
+    until_done(lab, "upgrade-5.5.1");
+    assert!(
+        ["vm1", "vm2"].iter().all(|host| ["broker-a", GROUP].iter().all(|it| runs_the_next_release(lab, host, it)))
+    );
+    assert_eq!(lab.report("vm1").unwrap().config.confirm_until, None);
+    no_send_has_failed(lab, clients);
+}
+
+pub fn a_promotion_interrupts_an_upgrade_which_can_be_typed_again(lab: &mut Lab) {
+    let (mut clients, upgrade) = (Workload::start(lab, "interrupted"), bring_the_next_release(lab));
+    until_it_has_the_topic(lab, "vm1", GROUP);
+    interrupt(lab, "vm2", upgrade, || is_fenced(lab, "vm1", "broker-a"));
+    lab.vm("vm2").power_off();
+    clients.until_acknowledged_by("broker-a", 200);
+    lab.promote("vm1", GROUP);
+    clients.until_acknowledged_by(GROUP, 200);
+    until(LONG, "the operation has ended", || !runs(lab, "upgrade-5.5.1"));
+    lab.vm("vm2").boot();
+    resend_what_was_given_up(lab);
+    println!("{}", ok(&lab.vms[0], &format!("{upgrade} --yes")));
+    assert!(runs_the_next_release(lab, "vm1", "broker-a") && runs_the_next_release(lab, "vm1", GROUP));
+    all_is_well(lab, clients);
+}
+
+pub fn an_added_group_gets_its_topics_although_a_host_is_lost_meanwhile(lab: &mut Lab) {
+    lab.warm_up("Kept");
+    ok(&lab.vms[0], "group add --yes");
+    lab.vm("vm2").power_off();
+    until(LONG, "the operation shows", || runs(lab, "add-broker-c"));
+    let again = said(&lab.vms[0], "group add --dry-run");
+    assert!(again.contains("add-broker-c is running already"), "{again}");
+    lab.vm("vm2").boot();
+    lab.until_ready();
+    assert!(lab.wait(lab.broker("vm1", "broker-c").topics()).unwrap().contains_key("Kept"));
+}
+
+pub fn a_removal_waits_for_consumers_and_can_be_taken_back(lab: &mut Lab) {
+    let (master, topic) = (lab.broker("vm1", "broker-c"), "Kept");
+    lab.wait(master.send(rocketmq_agent::rocketmq::remoting::OutgoingMessage::new(topic, 0, "unread"))).unwrap();
+    interrupt(lab, "vm2", "group remove broker-c", || runs(lab, "remove-group-broker-c"));
+    until_shown(lab, "remove-group-broker-c", "unread messages of broker-c");
+    ok(&lab.vms[0], "group recommission broker-c --yes");
+    until(LONG, "the master accepts messages again", || lab.wait(master.config()).unwrap()[PERMISSION] == "6");
+    until(LONG, "the operation has ended", || !runs(lab, "remove-group-broker-c"));
+}
+
+pub fn a_removal_outlives_its_command_other_commits_and_a_lost_host(lab: &mut Lab) {
+    interrupt(lab, "vm2", "group remove broker-c --leave-unread", || runs(lab, "remove-group-broker-c"));
+    ["pause -m look", "resume"].iter().for_each(|words| drop(ok(&lab.vms[0], words)));
+    lab.vm("vm2").power_off();
+    until_shown(lab, "remove-group-broker-c", "most of them do not answer");
+    assert!(lab.instance("vm1", "broker-c").unwrap().answers);
+    lab.vm("vm2").boot();
+    until_done(lab, "remove-group-broker-c");
+    lab.until_ready();
+    assert!(lab.vms.iter().all(|vm| vm.property("rocketmq-broker-c", "MainPID") == "0"));
+}
+
+pub fn a_stop_and_a_start_of_the_cluster_outlive_their_commands(lab: &mut Lab) {
+    interrupt(lab, "vm1", "cluster stop", || runs(lab, "stop"));
+    until_done(lab, "stop");
+    assert!(["vm1", "vm2"].iter().all(|host| lab.report(host).unwrap().instances.iter().all(|it| it.pid.is_none())));
+    interrupt(lab, "vm2", "cluster start", || runs(lab, "start"));
+    until_done(lab, "start");
+    lab.until_ready();
+}
+
+/// The power cut comes before the stop has ended.
+pub fn a_stop_does_not_go_on_after_a_host_has_booted(lab: &mut Lab) {
+    interrupt(lab, "vm1", "cluster stop", || lab.instance("vm1", "broker-a").is_ok_and(|it| !it.is_ready()));
+    lab.vm("vm2").power_off();
+    let started = said(&lab.vms[0], "cluster start --yes");
+    assert!(started.contains("vm2 does not answer, and got no order"), "{started}");
+    assert!(lab.instance("vm1", "broker-a").unwrap().answers);
+    lab.vm("vm2").boot();
+    until_shown(lab, "stop", "has ended without its result");
+    lab.until_ready();
+}
+
+/// Three hosts with a master each.
+pub fn the_removal_of_a_host_outlives_its_command_and_a_lost_host(lab: &mut Lab) {
+    let fenced = || lab.instance("vm3", "broker-c").is_ok_and(|it| !it.fences.is_empty());
+    interrupt(lab, "vm2", "host remove vm3", fenced);
+    lab.vm("vm2").power_off();
+    until_shown(lab, "remove-host-vm3", "vm2 does not answer");
+    lab.vm("vm2").boot();
+    until_done(lab, "remove-host-vm3");
+    lab.lose("vm3");
+    lab.until_ready();
+    assert!(lab.instance("vm1", "broker-c").is_ok() && lab.instance("vm2", "broker-c").is_ok());
+}
