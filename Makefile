@@ -87,8 +87,8 @@ fuzz: setup ## Every parser on made-up inputs, SECONDS=60 each; what ends one is
 # The same tests as in `quick`, on a hundred thousand seeds and many more states. SEED=n replays one seed.
 sim: export SEEDS ?= 100000
 sim: export STATES ?= 80000
-sim: setup ## Config sync and changes of members under every fault, from seeds; one again: SEED=n make sim
-	cargo test --profile simulation -p rocketmq-agent-domain --test simulation --test membership -- --nocapture
+sim: setup ## Config sync, changes of members and whole clusters under every fault, from seeds; one again: SEED=n make sim
+	cargo test --profile simulation -p rocketmq-agent-domain --test simulation --test membership --test cluster_simulation -- --nocapture
 
 sources: setup ## The tests on a document that lies in etcd, behind an address or in a Git repository
 	@tests/setup.sh etcd ssh

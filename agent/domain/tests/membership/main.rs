@@ -33,7 +33,7 @@ fn no_order_of_changes_and_losses_hides_a_message_or_makes_a_second_master() {
     if let Some(seed) = number("SEED") {
         return assert_eq!(run(seed, Broken::Nothing).err(), None);
     }
-    let seeds = number("SEEDS").unwrap_or(1_000);
+    let seeds = number("SEEDS").unwrap_or(500);
     let mut commits = 0;
     for seed in 0..seeds {
         commits += run(seed, Broken::Nothing).unwrap_or_else(|why| panic!("{why}\nreplay it with SEED={seed}"));

@@ -1,0 +1,265 @@
+//! A model of RocketMQ under systemd: stores with a page cache, processes, and replication by offset. As in RocketMQ, a
+//! slave continues at its own end, whatever its log holds.
+
+use crate::{
+    admission::Tries,
+    world::{TICK, World, index},
+};
+use rocketmq_agent_domain::{
+    admission::{Grounds, branch::Branches, rewind::Rewind},
+    desired::Instance,
+    health::fence::{self, Fences},
+    placement::timeline::FIRST,
+    rocketmq::flush::Flush,
+    vocabulary::{Cause, Role, Timestamp, Version},
+};
+use std::time::Duration;
+
+/// The length of every message, in bytes.
+pub const MESSAGE: u64 = 64 << 10;
+/// The most messages that a slave fetches at once.
+const BATCH: usize = 40;
+/// A master counts a slave only after its first heartbeat.
+const HEARTBEAT: Duration = Duration::from_secs(5);
+
+/// A commit log, and the agent's notes beside it.
+#[derive(Clone, Default)]
+pub struct Store {
+    /// The numbers of its messages.
+    pub log: Vec<usize>,
+    /// How many of them are on the disk.
+    pub flushed: usize,
+    /// How many of them the next flush writes.
+    dirty: usize,
+    pub is_unclean: bool,
+    /// The timeline that it has joined, unless that is the first.
+    pub joined: Option<u64>,
+    pub in_sync_at: Option<Timestamp>,
+    pub promoted_at: Option<Timestamp>,
+    /// It was promoted, and has taken no sends since.
+    pub is_promoted: bool,
+    pub branches: Branches,
+    pub rewind: Option<Rewind>,
+    /// Why the other member is known to have more.
+    pub lacks: Option<Cause>,
+    /// Messages of a lost branch that are kept and named.
+    pub aside: Vec<usize>,
+    /// Messages of a lost branch that the agent sends again.
+    pub resend: Vec<usize>,
+}
+
+impl Store {
+    pub fn timeline(&self) -> u64 {
+        self.joined.unwrap_or(FIRST)
+    }
+
+    pub fn end(&self) -> u64 {
+        self.log.len() as u64 * MESSAGE
+    }
+
+    pub fn flush(&mut self) {
+        (self.flushed, self.dirty) = (self.log.len(), self.log.len());
+    }
+
+    /// Cuts the log, and returns its tail.
+    pub fn cut(&mut self, length: usize) -> Vec<usize> {
+        let tail = self.log.split_off(length.min(self.log.len()));
+        self.flush();
+        tail
+    }
+}
+
+#[derive(Clone)]
+pub struct Process {
+    pub pid: u32,
+    pub role: Role,
+    pub version: Version,
+    pub fingerprint: String,
+    /// Its brokerId and address at the NameServers.
+    pub registration: Option<(u64, String)>,
+    /// The host of a slave's master.
+    pub master: Option<usize>,
+    /// The process that a slave replicates from, and since when.
+    pub connection: Option<(u32, Duration)>,
+    pub answers: bool,
+    pub is_stopping: bool,
+    /// When its start or its stop is over.
+    due: Duration,
+    pub is_read_only: bool,
+    pub refuses: bool,
+    pub flush: Flush,
+    /// `inSyncReplicas`
+    pub waits_for: u32,
+    pub puts: u32,
+}
+
+impl Process {
+    pub fn has_heartbeat(&self, now: Duration) -> bool {
+        self.connection.is_some_and(|(_, since)| now >= since + HEARTBEAT)
+    }
+}
+
+/// One instance on one host.
+#[derive(Clone, Default)]
+pub struct Unit {
+    pub store: Store,
+    pub process: Option<Process>,
+    /// The fences in its broker.conf.
+    pub file: Fences,
+    /// systemd has a job to start it.
+    pub is_starting: bool,
+    /// It was stopped by hand, until a start or a boot.
+    pub is_held: bool,
+    /// Another host has its place.
+    pub is_retired: bool,
+    /// A turn has stopped it, and it has not answered since.
+    pub is_in_turn: bool,
+    pub failures: u32,
+    next_start: Duration,
+    pub permit: Option<Grounds>,
+    /// What its permit waits for.
+    pub pending: Option<Cause>,
+    pub tries: Tries,
+}
+
+impl Unit {
+    pub fn answering(&self) -> Option<&Process> {
+        self.process.as_ref().filter(|process| process.answers)
+    }
+
+    pub fn is_master(&self) -> bool {
+        self.answering().is_some_and(|process| process.role == Role::Master)
+    }
+
+    pub fn boot(&mut self) {
+        let (store, file) = (std::mem::take(&mut self.store), std::mem::take(&mut self.file));
+        *self = Self { store, file, is_starting: !self.is_retired, is_retired: self.is_retired, ..Self::default() };
+    }
+
+    pub fn switch_off(&mut self, is_clean: bool) {
+        if self.process.take().is_some() && is_clean {
+            self.store.is_unclean = false;
+        }
+        self.store.cut(if is_clean { self.store.log.len() } else { self.store.flushed });
+        self.is_in_turn = false;
+    }
+
+    pub fn stop(&mut self, now: Duration) {
+        self.is_starting = false;
+        if let Some(process) = self.process.as_mut().filter(|process| !process.is_stopping) {
+            (process.answers, process.is_stopping, process.due) = (false, true, now + TICK);
+        }
+    }
+
+    /// Stops it, so that its log is compared before its next start.
+    pub fn revoke(&mut self, now: Duration) {
+        (self.permit, self.tries) = (None, Tries::default());
+        self.stop(now);
+    }
+}
+
+impl World {
+    pub fn unit(&self, at: usize, name: &str) -> Option<&Unit> {
+        self.hosts[at].units.get(name)
+    }
+
+    pub fn unit_mut(&mut self, at: usize, name: &str) -> &mut Unit {
+        self.hosts[at].units.get_mut(name).unwrap()
+    }
+
+    /// Returns the process on `to`, if it answers a question from another host.
+    pub fn ask(&self, from: usize, to: usize, name: &str) -> Option<&Process> {
+        self.unit(to, name)?.answering().filter(|_| self.reaches(from, to))
+    }
+
+    /// Lets the kernel flush, processes start and end, and systemd carry out its jobs.
+    pub fn supervise(&mut self, at: usize) {
+        let (now, broken) = (self.now, self.broken_release);
+        for unit in self.hosts[at].units.values_mut() {
+            let store = &mut unit.store;
+            (store.flushed, store.dirty) = (store.flushed.max(store.dirty), store.log.len());
+            match &mut unit.process {
+                Some(process) if process.answers || now < process.due => {}
+                Some(process) if process.is_stopping => {
+                    store.flush();
+                    (store.is_unclean, unit.process) = (false, None);
+                }
+                Some(process) if Some(process.version) == broken => {
+                    (unit.process, unit.failures, unit.next_start) = (None, unit.failures + 1, now + 3 * TICK);
+                }
+                Some(process) => (process.answers, unit.is_in_turn, unit.failures) = (true, false, 0),
+                None => {}
+            }
+        }
+        let desired = self.hosts[at].desired.clone();
+        for instance in &desired.instances {
+            let unit = self.unit(at, instance.launch.instance.as_str());
+            match unit.filter(|unit| unit.is_starting && unit.process.is_none() && unit.next_start <= now) {
+                Some(unit) if unit.permit.is_some() || instance.broker.is_none() => self.start(at, instance),
+                Some(_) => self.seek_permit(at, instance),
+                None => {}
+            }
+        }
+    }
+
+    fn start(&mut self, at: usize, instance: &Instance) {
+        let (launch, broker) = (&instance.launch, instance.broker.as_ref());
+        self.last_pid += 1;
+        let (pid, due) = (self.last_pid, self.now + TICK * self.random.u32(1..4));
+        let unit = self.unit_mut(at, launch.instance.as_str());
+        // A promoted master waits until the agent has written its fence.
+        if launch.role == Role::Master && unit.store.is_promoted && !fence::refuses(&unit.file) {
+            return;
+        }
+        (unit.is_starting, unit.store.is_unclean) = (false, true);
+        unit.process = Some(Process {
+            pid,
+            role: launch.role,
+            version: instance.version,
+            fingerprint: launch.fingerprint.clone(),
+            registration: broker.map(|broker| (broker.broker_id, broker.client_address.to_string())),
+            master: broker.and_then(|broker| broker.master()).map(|master| index(&master.host)),
+            connection: None,
+            answers: false,
+            is_stopping: false,
+            due,
+            is_read_only: !unit.file.is_empty(),
+            refuses: fence::refuses(&unit.file),
+            flush: Flush::Sync,
+            waits_for: 2,
+            puts: 0,
+        });
+        self.note(at, format_args!("{} starts as {} of {}", launch.instance, launch.role, instance.version));
+    }
+
+    /// Connects slaves to their masters, and lets them fetch.
+    pub fn replicate(&mut self) {
+        let now = self.now;
+        let slaves = self.hosts.iter().enumerate().flat_map(|(at, host)| {
+            host.units.iter().filter_map(move |(name, unit)| Some((at, name.clone(), unit.process.as_ref()?.master?)))
+        });
+        for (at, name, master) in slaves.collect::<Vec<_>>() {
+            let pid = self.ask(at, master, &name).filter(|it| it.role == Role::Master).map(|it| it.pid);
+            let process = self.unit_mut(at, &name).process.as_mut().unwrap();
+            let before = process.connection.filter(|(before, _)| Some(*before) == pid);
+            process.connection = pid.filter(|_| process.answers).map(|pid| before.unwrap_or((pid, now)));
+            if process.has_heartbeat(now) {
+                self.fetch(at, master, &name);
+            }
+        }
+    }
+
+    pub fn fetch(&mut self, slave: usize, master: usize, group: &str) {
+        let from = self.hosts[slave].units[group].store.log.len();
+        let batch: Vec<usize> =
+            self.hosts[master].units[group].store.log.iter().skip(from).take(BATCH).copied().collect();
+        self.unit_mut(slave, group).store.log.extend(batch);
+    }
+
+    /// Returns the host of a slave that the master on this host counts.
+    pub fn follower(&self, at: usize, group: &str) -> Option<usize> {
+        let pid = self.unit(at, group)?.answering()?.pid;
+        let follows = |it: &Process| it.has_heartbeat(self.now) && it.connection.is_some_and(|(to, _)| to == pid);
+        (0..self.hosts.len()).find(|other| self.ask(at, *other, group).is_some_and(follows))
+    }
+}

@@ -1,0 +1,230 @@
+//! A model of two producers and a consumer, and the rules about their messages. A group has one queue. Clients reach
+//! every host that has power, and a producer never retries: each attempt counts.
+
+use crate::world::{Checked, World};
+use rocketmq_agent_domain::rocketmq::flush::Flush;
+use std::{
+    collections::{BTreeMap, BTreeSet},
+    time::Duration,
+};
+
+/// How long a producer keeps its route.
+const ROUTE_AGE: Duration = Duration::from_secs(30);
+
+#[derive(Clone, Default)]
+pub struct Message {
+    pub group: String,
+    pub is_acknowledged: bool,
+    /// No slave had it when it was acknowledged.
+    pub is_alone: bool,
+    pub is_delivered: bool,
+    /// A person gave it up with a flag, or its disk is destroyed.
+    pub is_waived: bool,
+}
+
+impl Message {
+    fn is_owed(&self) -> bool {
+        self.is_acknowledged && !self.is_delivered && !self.is_waived
+    }
+}
+
+#[derive(Clone, Default)]
+struct Producer {
+    /// The masters with write permission.
+    route: Vec<(usize, String)>,
+    next_look: Duration,
+}
+
+/// The consumer's place in one queue.
+#[derive(Clone, Default)]
+pub struct Cursor {
+    pub offset: usize,
+    /// It never goes back to a member of an earlier timeline.
+    timeline: u64,
+    last: Option<usize>,
+    /// The process whose log was checked for skipped messages, and how far.
+    checked: (u32, usize),
+}
+
+#[derive(Clone, Default)]
+pub struct Clients {
+    pub messages: Vec<Message>,
+    producers: [Producer; 2],
+    pub cursors: BTreeMap<String, Cursor>,
+    pub is_consumer_paused: bool,
+    /// Only planned operations happen, so every send must succeed.
+    pub expects_no_failure: bool,
+    /// For each group, the number of steps in a row in which it acknowledged a send.
+    pub streaks: BTreeMap<String, u32>,
+    /// The host that acknowledged on each timeline of a group.
+    masters: BTreeMap<(String, u64), usize>,
+}
+
+impl World {
+    fn route(&self) -> Option<Vec<(usize, String)>> {
+        self.hosts.iter().find(|host| host.units.get("namesrv").is_some_and(|it| it.answering().is_some()))?;
+        let units = self.hosts.iter().enumerate().flat_map(|(at, host)| host.units.iter().map(move |it| (at, it)));
+        let open =
+            units.filter(|(_, (_, unit))| unit.is_master() && unit.answering().is_some_and(|it| !it.is_read_only));
+        Some(open.map(|(at, (name, _))| (at, name.clone())).collect())
+    }
+
+    /// One producer sends a message to each master in its route.
+    pub fn send(&mut self) {
+        let which = self.random.usize(0..2);
+        for at in 0..2 {
+            let producer = &self.clients.producers[at];
+            if (producer.route.is_empty() || self.now + crate::world::TICK > producer.next_look)
+                && let Some(route) = self.route()
+            {
+                let early = Duration::from_secs(self.random.u64(0..2) * 4 * at as u64);
+                self.clients.producers[at] = Producer { route, next_look: self.now + ROUTE_AGE - early };
+            }
+        }
+        let route = self.clients.producers[which].route.clone();
+        let mut failure = route.is_empty().then(|| "no master is in the route".to_owned());
+        let before = std::mem::take(&mut self.clients.streaks);
+        for (at, group) in route {
+            self.clients.messages.push(Message { group: group.clone(), ..Message::default() });
+            match self.put(at, &group, self.clients.messages.len() - 1) {
+                Ok(()) => drop(self.clients.streaks.insert(group.clone(), before.get(&group).unwrap_or(&0) + 1)),
+                Err(why) => failure = Some(format!("{group} on {} {why}", self.hosts[at].name)),
+            }
+        }
+        self.clients.expects_no_failure &= !self.restarts_only_group();
+        if let Some(why) = failure.filter(|_| self.clients.expects_no_failure) {
+            self.violate(format!("a send fails although all operations are planned: {why}"));
+        }
+    }
+
+    /// Returns whether a member of the only group that takes sends is in a turn. Clients have nowhere to go then.
+    fn restarts_only_group(&self) -> bool {
+        let placement = self.placement();
+        let serving: Vec<_> =
+            placement.group_names().into_iter().filter(|it| !placement.retiring.contains_key(*it)).collect();
+        let mut turns = self.hosts.iter().filter_map(|host| host.record.as_ref());
+        matches!(serving[..], [only] if turns.any(|turn| turn.instance.as_str() == only.as_str()))
+    }
+
+    /// Stores a message. As in RocketMQ, the write permission only changes the route.
+    pub fn put(&mut self, at: usize, group: &str, number: usize) -> Result<(), &'static str> {
+        self.unit(at, group).filter(|unit| unit.is_master()).ok_or("does not answer")?;
+        let follower = self.follower(at, group);
+        let unit = self.unit_mut(at, group);
+        let process = unit.process.as_mut().filter(|process| !process.refuses).ok_or("refuses it")?;
+        let (is_flushed, waits, position) = (process.flush == Flush::Sync, process.waits_for > 1, unit.store.log.len());
+        process.puts += 1;
+        unit.store.log.push(number);
+        if is_flushed {
+            unit.store.flush();
+        }
+        let timeline = unit.store.timeline();
+        let copy = follower.filter(|_| waits).and_then(|slave| {
+            self.fetch(slave, at, group);
+            self.hosts[slave].units[group].store.log.get(position).copied()
+        });
+        if waits && copy.is_none() {
+            return Err("waits for its slave in vain");
+        }
+        let (is_alone, name) = (copy != Some(number), self.hosts[at].name.clone());
+        let message = &mut self.clients.messages[number];
+        (message.is_acknowledged, message.is_alone) = (true, is_alone);
+        message.is_waived |= self.hosts[at].is_given_up;
+        if is_alone && !is_flushed {
+            self.violate(format!("{group} on {name} acknowledges a message that is only in its page cache"));
+        }
+        if *self.clients.masters.entry((group.to_owned(), timeline)).or_insert(at) != at {
+            self.violate(format!("{group} on {name} is the second master that acknowledges on timeline {timeline}"));
+        }
+        Ok(())
+    }
+
+    /// Returns the member that the consumer reads from: the newest master, else a slave that has its last message.
+    fn source(&self, group: &str, cursor: &Cursor) -> Option<usize> {
+        let members = (0..self.hosts.len()).filter_map(|at| Some((at, self.unit(at, group)?)));
+        let members = members.filter(|(_, it)| it.answering().is_some() && it.store.timeline() >= cursor.timeline);
+        let has_last = |log: &[usize]| cursor.offset.checked_sub(1).and_then(|at| log.get(at).copied()) == cursor.last;
+        let members = members.filter(|(_, it)| it.is_master() || has_last(&it.store.log));
+        members.max_by_key(|(_, it)| (it.store.timeline(), it.is_master())).map(|(at, _)| at)
+    }
+
+    /// Reads every queue to its end. Rule 2: no acknowledged message lies unread before the consumer's offset.
+    pub fn consume(&mut self) {
+        let goal = self.newest().clone();
+        for group in goal.document().placement().group_names().into_iter().map(|group| group.as_str()) {
+            let mut cursor = self.clients.cursors.get(group).cloned().unwrap_or_default();
+            let Some(at) = self.source(group, &cursor).filter(|_| !self.clients.is_consumer_paused) else { continue };
+            let (unit, messages) = (&self.hosts[at].units[group], &mut self.clients.messages);
+            let (log, pid) = (&unit.store.log, unit.answering().unwrap().pid);
+            log.iter().skip(cursor.offset).for_each(|number| messages[*number].is_delivered = true);
+            let from = if cursor.checked.0 == pid { cursor.checked.1 } else { 0 };
+            let is_final = unit.is_master() && unit.store.rewind.is_none();
+            let skipped = log.iter().skip(from).find(|number| is_final && messages[**number].is_owed()).copied();
+            cursor.checked = (pid, if is_final { log.len() } else { from });
+            // A consumer takes up to 30 s to notice that it is beyond the end of a queue.
+            if cursor.offset <= log.len() || self.random.u8(0..8) == 0 {
+                (cursor.offset, cursor.last) = (log.len(), log.last().copied());
+            }
+            cursor.timeline = unit.store.timeline();
+            self.clients.cursors.insert(group.to_owned(), cursor);
+            if let Some(number) = skipped {
+                self.violate(format!("the consumer skips message {number} of {group} on {}", self.hosts[at].name));
+            }
+        }
+    }
+
+    /// Returns the messages that the consumer still has to get, of one group or of all.
+    pub fn owed(&self, group: Option<&str>) -> impl Iterator<Item = usize> {
+        let all = self.clients.messages.iter().enumerate();
+        all.filter(move |(_, it)| it.is_owed() && group.is_none_or(|group| it.group == group)).map(|(number, _)| number)
+    }
+
+    /// Returns the messages that some host has, in a log or beside it.
+    fn stored(&self, counts: impl Fn(usize) -> bool) -> BTreeSet<usize> {
+        let hosts = self.hosts.iter().enumerate().filter(|(at, _)| counts(*at));
+        let stores = hosts.flat_map(|(_, host)| host.units.values()).map(|unit| &unit.store);
+        stores.flat_map(|store| store.log.iter().chain(&store.aside).chain(&store.resend)).copied().collect()
+    }
+
+    /// Rule 1: some host has every acknowledged message, unless the consumer has it.
+    pub fn check_copies(&mut self) {
+        let stored = self.stored(|_| true);
+        let lost = self.owed(None).find(|number| !stored.contains(number));
+        if let Some(number) = lost {
+            self.violate(format!("no host has the acknowledged message {number}"));
+        }
+    }
+
+    /// Gives up the messages that only a destroyed host has.
+    pub fn waive_host(&mut self, lost: usize) {
+        let elsewhere = self.stored(|at| at != lost && !self.hosts[at].is_given_up);
+        for number in self.stored(|at| at == lost).difference(&elsewhere) {
+            self.clients.messages[*number].is_waived = true;
+        }
+    }
+
+    /// Gives up the messages of a group that the member on `heir` lacks; all of them without an heir.
+    pub fn waive_group(&mut self, group: &str, heir: Option<usize>) {
+        let kept = heir.and_then(|at| self.unit(at, group)).map(|unit| unit.store.log.clone()).unwrap_or_default();
+        for number in self.owed(Some(group)).filter(|number| !kept.contains(number)).collect::<Vec<_>>() {
+            self.clients.messages[number].is_waived = true;
+        }
+    }
+
+    /// Returns whether a message was acknowledged alone, and its former master keeps it in a file that it names.
+    fn is_set_aside(&self, number: usize) -> bool {
+        let mut units = self.hosts.iter().flat_map(|host| host.units.values());
+        self.clients.messages[number].is_alone && units.any(|unit| unit.store.aside.contains(&number))
+    }
+
+    /// Rules 1 and 3: the consumer has got every acknowledged message that no promotion has set aside.
+    pub fn check_delivery(&self, group: Option<&str>) -> Checked {
+        match self.owed(group).find(|number| !self.is_set_aside(*number)) {
+            Some(number) => {
+                let Message { group, is_alone, .. } = &self.clients.messages[number];
+                Err(format!("message {number} of {group} was acknowledged (alone: {is_alone}) and not delivered"))
+            }
+            None => Ok(()),
+        }
+    }
+}

@@ -1,0 +1,349 @@
+//! What a person's commands check and submit: a model of `agent/src/cli`, around the product's precedence, waivers,
+//! balance and stages. Every command dies after its submit, so nothing here follows an operation.
+
+use crate::{
+    register::{Proposal, Refusal},
+    terminal::Terminal,
+    world::{Host, TICK, World, index},
+};
+use rocketmq_agent_domain::{
+    admission::Grounds,
+    cluster_file::release::NamedRelease,
+    health::drained::late,
+    operations::{balance::balance, membership::Operation, precedence, step::Edit, upgrade, waiver::lost_by_start},
+    placement::{drained::Drained, timeline::Heirs},
+    register::document::{
+        Document, config_hosts,
+        intent::{Aim, Intent, Move, Upgrade},
+    },
+    vocabulary::{Address, BrokerName, HostName, Version},
+};
+use std::{collections::BTreeSet, time::Duration};
+
+/// The NameServers list the master of a lost host for so long.
+const LISTED: Duration = Duration::from_secs(12);
+
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub enum Command {
+    Drain {
+        host: HostName,
+        keep: bool,
+    },
+    Undrain(HostName),
+    Switchover(BrokerName),
+    Rebalance,
+    Promote {
+        group: BrokerName,
+        accept_stale: bool,
+    },
+    Replace {
+        host: HostName,
+        by: HostName,
+    },
+    RemoveGroup {
+        group: BrokerName,
+        leave_unread: bool,
+    },
+    Recommission(BrokerName),
+    RemoveHost(HostName),
+    Upgrade {
+        version: Version,
+        canary: Option<BrokerName>,
+    },
+    /// Changes a key that needs a restart.
+    Apply {
+        confirm_within: Option<Duration>,
+    },
+    Confirm,
+    Stop,
+    Start,
+    Abort(String),
+    /// An order for an instance of the host on which it is typed.
+    Order(Order, String),
+}
+
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum Order {
+    Start,
+    AcceptLoss,
+    Admit,
+    RestartNow,
+}
+
+impl World {
+    /// Types a command on a host. The operator agrees to its preview after `delay` steps. Returns whether the command was
+    /// accepted so far.
+    pub fn command(&mut self, at: usize, command: &Command, delay: u32) -> bool {
+        let Some(own) = self.hosts[at].report.clone() else { return false };
+        let terminal = Terminal { at, goal: self.hosts[at].held.clone(), report: self.cluster_report(at, &own) };
+        self.note(at, format_args!("$ {command:?}"));
+        let is_accepted = match command {
+            Command::Order(order, name) => self.order(at, *order, name).is_some(),
+            Command::Undrain(host) if !self.has_majority(at, &BTreeSet::new()) => self.undrain_alone(&terminal, host),
+            _ => match self.preview(&terminal, command) {
+                // An emergency checks again for signs of life just before its commit.
+                Some(proposal) if matches!(&proposal.edit, Edit::Operation(it) if it.is_emergency()) => {
+                    self.emergency(at, proposal, command)
+                }
+                Some(proposal) if delay == 0 => self.submit(at, proposal),
+                Some(proposal) => {
+                    self.previews.push((self.now + TICK * delay, at, proposal));
+                    true
+                }
+                None => false,
+            },
+        };
+        if !is_accepted {
+            self.note(at, "refused");
+        }
+        is_accepted
+    }
+
+    pub fn submit_previews(&mut self) {
+        let now = self.now;
+        for (_, at, proposal) in self.previews.extract_if(.., |(due, ..)| *due <= now).collect::<Vec<_>>() {
+            self.submit(at, proposal);
+        }
+    }
+
+    fn submit(&mut self, at: usize, proposal: Proposal) -> bool {
+        let name = proposal.message.split(['(', ' ']).next().unwrap().to_owned();
+        let outcome = self.propose(at, proposal);
+        match outcome {
+            Ok(()) => self.count(&format!("$ {name}")),
+            Err(Refusal::Overtaken) => self.count("operator overtaken"),
+            Err(_) => {}
+        }
+        outcome.is_ok()
+    }
+
+    /// Liveness rule 3: nothing that is under way refuses an emergency.
+    fn emergency(&mut self, at: usize, proposal: Proposal, command: &Command) -> bool {
+        let (is_override, before) = (!proposal.without.is_empty(), self.document().clone());
+        match self.propose(at, proposal) {
+            Ok(()) => {}
+            Err(Refusal::Impossible(why)) if why.contains("OnTrial") => {
+                self.violate(format!("a trial refuses the emergency {command:?}"));
+                return false;
+            }
+            Err(_) => return false,
+        }
+        let facts = [
+            (is_override, "override"),
+            (before.trial().is_some(), "emergency during a trial"),
+            (before.intents().next().is_some(), "emergency during an operation"),
+        ];
+        facts.iter().filter(|(holds, _)| *holds).for_each(|(_, what)| self.count(what));
+        match command {
+            Command::Promote { group, accept_stale } => {
+                self.count("lost master promoted");
+                if *accept_stale {
+                    self.waive_group(group.as_str(), self.placement().master(group).map(index));
+                }
+            }
+            Command::Replace { host, by } => {
+                self.count(if host == by { "lost host rebuilt" } else { "lost host replaced" });
+                self.waive_host(index(host));
+                self.hosts[index(host)].is_given_up = true;
+                if host == by {
+                    self.hosts[index(host)] =
+                        Host { boots: self.hosts[index(host)].boots, ..Host::new(host, self.newest()) };
+                }
+            }
+            _ => {}
+        }
+        true
+    }
+
+    fn preview(&self, terminal: &Terminal, command: &Command) -> Option<Proposal> {
+        let (document, placement) = (terminal.document(), terminal.placement());
+        let amend = |edit, intents| Some(Proposal::new(document, edit, intents, ""));
+        let proposal = match command {
+            Command::Drain { host, keep } => {
+                terminal.is_free().and(terminal.can_spare(host))?;
+                let boot = terminal.all_answer().filter(|()| !keep).map(|()| self.hosts[index(host)].boot());
+                let drained = Drained { boot, ..Drained::default() };
+                self.direct(terminal, Operation::Drain { host: host.clone(), drained, force: false }, None)
+            }
+            Command::Undrain(host) => self.undrain(terminal, host),
+            Command::Promote { group, accept_stale } => {
+                let lost = placement.master(group).filter(|host| !terminal.answers(host));
+                let operation = Operation::Promote { group: group.clone(), to: None, is_lost: lost.is_some() };
+                self.take_over(terminal, operation, lost, *accept_stale)
+            }
+            Command::Replace { host, by } => self.replace(terminal, host, by),
+            Command::Recommission(group) => match terminal.running(&format!("remove-group-{group}")) {
+                Some(intent) => abort(document, intent),
+                None => self.direct(terminal, Operation::Recommission { group: group.clone() }, None),
+            },
+            Command::Apply { confirm_within } => {
+                terminal.is_free().or(confirm_within.is_none().then_some(()))?;
+                let (before, rest) = document.text().split_once("sendMessageThreadPoolNums = ")?;
+                let text =
+                    format!("{before}sendMessageThreadPoolNums = {}{}", 11 + document.generation() % 80, &rest[2..]);
+                let edit = Edit::File(text, *confirm_within);
+                let intents = precedence::intents_after(document, &edit);
+                amend(edit, intents)
+            }
+            Command::Confirm => document.trial().and(amend(Edit::Confirm, document.content().intents)),
+            Command::Abort(name) => abort(document, terminal.running(name)?),
+            _ => self.aim(terminal, command).and_then(|(aim, edit)| self.intend(terminal, aim, edit)),
+        };
+        Some(Proposal { message: format!("{command:?}"), ..proposal? })
+    }
+
+    /// Returns the intent of a planned operation, and its first edit.
+    fn aim(&self, terminal: &Terminal, command: &Command) -> Option<(Aim, Edit)> {
+        let placement = terminal.placement();
+        let heir = |group: &BrokerName| Some((group.clone(), placement.slaves(group).next()?.host.clone()));
+        let aim = match command {
+            Command::Switchover(group) => {
+                placement.master(group).filter(|host| terminal.answers(host))?;
+                Aim::Switchover(heir(group)?)
+            }
+            Command::Rebalance => {
+                Aim::Rebalance(terminal.all_answer().and(Some(balance(placement)).filter(|it| !it.is_empty()))?)
+            }
+            Command::RemoveHost(host) => {
+                let moves: Vec<Move> = placement.masters_on(host).filter_map(heir).collect();
+                (moves.is_empty() || terminal.answers(host)).then_some(())?;
+                terminal.after(&Operation::Drain { host: host.clone(), drained: Drained::default(), force: false })?;
+                Aim::RemoveHost { host: host.clone(), moves }
+            }
+            Command::RemoveGroup { group, leave_unread } => {
+                let retire = Edit::Operation(Operation::Retire { group: group.clone(), why: String::new() });
+                return Some((
+                    Aim::RemoveGroup { group: group.clone(), leave_unread: *leave_unread, is_read: false },
+                    retire,
+                ));
+            }
+            Command::Upgrade { version, canary } => {
+                upgrade::unsettled(&terminal.report).is_none().then_some(())?;
+                let release = NamedRelease { version: *version, source: None, sha512: None };
+                let before = terminal.document().text().to_owned();
+                let it = Upgrade { release, canary: canary.clone(), observe: 20, before, failure: None };
+                let first = upgrade::stages(&it, placement).ok()?.remove(0);
+                let edit = Edit::File(first.text, Some(upgrade::trial(&it, placement)));
+                return Some((Aim::Upgrade(it), edit));
+            }
+            Command::Stop => {
+                terminal.all_answer()?;
+                Aim::Stop(
+                    terminal
+                        .report
+                        .hosts
+                        .iter()
+                        .map(|it| (it.host.clone(), self.hosts[index(&it.host)].boot()))
+                        .collect(),
+                )
+            }
+            _ => terminal.all_answer().map(|()| Aim::Start(None))?,
+        };
+        terminal.can_take_over(aim.moves(), false).map(|()| (aim, Edit::Nothing))
+    }
+
+    fn intend(&self, terminal: &Terminal, aim: Aim, edit: Edit) -> Option<Proposal> {
+        let document = terminal.document();
+        let may_begin = document.trial().is_none() || matches!(aim, Aim::Stop(_) | Aim::Start(_));
+        terminal.is_free().filter(|()| may_begin && terminal.running(&aim.name()).is_none())?;
+        let intent = Intent { asked: self.change(terminal.at, ""), aim, outcome: None };
+        Some(Proposal::new(document, edit, document.intents().cloned().chain([intent]).collect(), ""))
+    }
+
+    /// Proposes an operation of one commit.
+    fn direct(&self, terminal: &Terminal, operation: Operation, lost: Option<&HostName>) -> Option<Proposal> {
+        terminal.after(&operation)?;
+        let (document, has_majority) = (terminal.document(), self.has_majority(terminal.at, &BTreeSet::new()));
+        let (voters, intents) =
+            (document.config_hosts(), precedence::intents_after(document, &Edit::Operation(operation.clone())));
+        Some(Proposal {
+            without: lost.filter(|lost| !has_majority && voters.contains(*lost)).into_iter().cloned().collect(),
+            with: config_hosts(&terminal.goal.topology)
+                .difference(voters)
+                .filter(|it| terminal.answers(it))
+                .cloned()
+                .collect(),
+            ..Proposal::new(document, Edit::Operation(operation), intents, "")
+        })
+    }
+
+    fn take_over(
+        &self,
+        terminal: &Terminal,
+        operation: Operation,
+        lost: Option<&HostName>,
+        stale: bool,
+    ) -> Option<Proposal> {
+        let moves = terminal.moves(&operation)?;
+        if let Some(lost) = lost.map(index) {
+            let lives = |(group, heir): &Move| {
+                [terminal.at, index(heir)].iter().any(|at| self.ask(*at, lost, group.as_str()).is_some())
+            };
+            (self.now >= self.hosts[lost].lost_at + LISTED && !moves.iter().any(lives)).then_some(())?;
+        }
+        terminal.can_take_over(&moves, stale)?;
+        self.direct(terminal, operation, lost)
+    }
+
+    fn replace(&self, terminal: &Terminal, host: &HostName, by: &HostName) -> Option<Proposal> {
+        let address: Address = format!("10.0.0.{}", index(by) + 1).parse().unwrap();
+        let operation =
+            Operation::Replace { lost: host.clone(), by: by.clone(), address: address.clone(), heirs: Heirs::new() };
+        if !terminal.answers(host) {
+            // A person types that the host is switched off.
+            return self.take_over(terminal, operation, Some(host), false).filter(|_| !self.hosts[index(host)].is_on);
+        }
+        let moves = terminal.moves(&operation).filter(|_| host != by)?;
+        terminal.can_take_over(&moves, false)?;
+        self.intend(terminal, Aim::Replace { host: host.clone(), by: by.clone(), address, moves }, Edit::Nothing)
+    }
+
+    fn undrain(&self, terminal: &Terminal, host: &HostName) -> Option<Proposal> {
+        let (placement, report, host) = (terminal.placement(), &terminal.report, host.clone());
+        let drained = placement.drained.get(&host)?;
+        let operation = match report.of_host(&host).is_some_and(|own| late(placement, own, report).is_none()) {
+            true => Operation::Undrain { host },
+            false if drained.is_ending() => return None,
+            false => Operation::Drain { host, drained: drained.ending(), force: true },
+        };
+        self.direct(terminal, operation, None)
+    }
+
+    fn undrain_alone(&mut self, terminal: &Terminal, host: &HostName) -> bool {
+        let Some(drained) = terminal.placement().drained.get(host).filter(|_| index(host) == terminal.at) else {
+            return false;
+        };
+        self.hosts[terminal.at].undrained = Some(drained.clone());
+        self.count("undrain without a majority");
+        true
+    }
+
+    fn order(&mut self, at: usize, order: Order, name: &str) -> Option<()> {
+        let (now, desired) = (self.now, self.hosts[at].desired.clone());
+        let instance = desired.instances.iter().find(|it| it.launch.instance.as_str() == name)?;
+        let unit = self.hosts[at].units.get_mut(name)?;
+        match order {
+            Order::Start => unit.is_held = false,
+            Order::Admit => unit.tries.is_seated = true,
+            Order::RestartNow => unit.stop(now),
+            Order::AcceptLoss => {
+                lost_by_start(instance.launch.role, unit.pending.as_ref()?)?;
+                self.waive_group(name, Some(at));
+                self.grant(at, instance, Grounds::LossAccepted);
+            }
+        }
+        self.count(&format!("$ {order:?} instance"));
+        Some(())
+    }
+}
+
+/// Ends an intent. An upgrade goes back first.
+fn abort(document: &Document, intent: &Intent) -> Option<Proposal> {
+    if let Aim::Upgrade(upgrade @ Upgrade { failure: None, before, .. }) = &intent.aim {
+        let back = Aim::Upgrade(Upgrade { failure: Some("aborted".to_owned()), ..upgrade.clone() });
+        let intents = precedence::with(document, &intent.aim.name(), |it| it.aim = back);
+        return Some(Proposal::new(document, Edit::File(before.clone(), None), intents, ""));
+    }
+    let amendment = precedence::ending(document, intent, &"aborted".into());
+    Some(Proposal::new(document, amendment.edit, amendment.intents, ""))
+}

@@ -1,0 +1,120 @@
+//! Simulates whole clusters in mode `2m-2s-sync`: operations, two operators, dying agents, power losses, partitions and
+//! clock steps. The decisions are the product's. RocketMQ, the hosts, the register and the adapters in `agent/src` are
+//! models; each module says which is which. `make sim` runs many more seeds; `SEED=n make sim` replays one.
+
+#![allow(clippy::unwrap_used, clippy::panic, clippy::disallowed_macros)]
+
+mod admission;
+mod agent;
+mod broker;
+mod clients;
+mod commands;
+mod converge;
+mod liveness;
+mod probe;
+mod register;
+mod schedule;
+mod terminal;
+mod world;
+
+use std::thread;
+use world::Tally;
+
+const DEFAULT_SEEDS: u64 = 120;
+/// From so many seeds on, the run uses all cores.
+const LONG_RUN: u64 = 5_000;
+
+/// What must have happened over the seeds. A run without it proves nothing.
+const EXPECTED: &[&str] = &[
+    "two hosts",
+    "two hosts and a witness",
+    "three hosts",
+    "$ Drain",
+    "$ Undrain",
+    "$ Promote",
+    "$ Recommission",
+    "$ Abort",
+    "$ Confirm",
+    "drain ended",
+    "drained host rebooted",
+    "undrain without a majority",
+    "switchover done",
+    "rebalance done",
+    "replace done",
+    "host remove done",
+    "group remove done",
+    "upgrade done",
+    "canary upgrade done",
+    "rollback of an upgrade ended",
+    "stop done",
+    "start done",
+    "trial reverted",
+    "lost master promoted",
+    "lost host replaced",
+    "lost host rebuilt",
+    "override",
+    "emergency during a trial",
+    "emergency during an operation",
+    "operator overtaken",
+    "agent dies",
+    "power loss",
+    "partition",
+    "clock step",
+    "permit Alone",
+    "permit Repaired",
+    "branch left",
+    "message resent",
+    "tail set aside",
+    "consumer rewound",
+    "fence CutOff",
+    "sends came back by themselves",
+    "sends came back by a command",
+];
+
+fn number(name: &str) -> Option<u64> {
+    #[allow(clippy::disallowed_methods)]
+    std::env::var(name).ok().map(|text| text.parse().unwrap_or_else(|_| panic!("{name}={text} is no number")))
+}
+
+/// Plays these seeds. Returns what happened, and the seeds that broke a rule.
+fn play(seeds: impl Iterator<Item = u64>) -> (Tally, Vec<u64>) {
+    let (mut tally, mut failures) = (Tally::new(), Vec::new());
+    for seed in seeds {
+        let mut world = schedule::cluster(seed);
+        if let Err(rule) = schedule::play(&mut world, seed) {
+            println!("SEED={seed}: {}", rule.lines().next().unwrap());
+            failures.push(seed);
+        }
+        add(&mut tally, world.tally);
+    }
+    (tally, failures)
+}
+
+fn add(sum: &mut Tally, more: Tally) {
+    more.into_iter().for_each(|(what, count)| *sum.entry(what).or_default() += count);
+}
+
+#[test]
+fn operations_and_faults_lose_no_message_and_leave_no_dead_end() {
+    if let Some(seed) = number("SEED") {
+        let mut world = schedule::cluster(seed);
+        let outcome = schedule::play(&mut world, seed);
+        println!("{}", world.trace.join("\n"));
+        return outcome.unwrap_or_else(|rule| panic!("at {} s: {rule}", world.now.as_secs()));
+    }
+    let (first, count) = (number("FIRST_SEED").unwrap_or(0), number("SEEDS").unwrap_or(DEFAULT_SEEDS));
+    let threads = if count < LONG_RUN { 1 } else { thread::available_parallelism().map_or(1, usize::from) };
+    let (mut tally, mut failures) = (Tally::new(), Vec::new());
+    thread::scope(|scope| {
+        let share = |at| scope.spawn(move || play((first..first + count).skip(at).step_by(threads)));
+        for share in (0..threads).map(share).collect::<Vec<_>>() {
+            let (happened, failed) = share.join().unwrap();
+            add(&mut tally, happened);
+            failures.extend(failed);
+        }
+    });
+    println!("{count} seeds: {tally:?}");
+    assert!(failures.is_empty(), "these seeds break a rule; replay one with SEED=n: {failures:?}");
+    let missing: Vec<_> = EXPECTED.iter().filter(|what| !tally.contains_key(**what)).collect();
+    assert!(first > 0 || count < DEFAULT_SEEDS || missing.is_empty(), "this never happened: {missing:?}");
+}

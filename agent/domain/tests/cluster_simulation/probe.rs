@@ -1,0 +1,118 @@
+//! Turns the model of a broker into the facts that the product judges. A broker registers at once with every NameServer
+//! that it reaches, and runs with the keys of its file, except for those that the agent sets online.
+
+use crate::{
+    broker::{MESSAGE, Process, Unit},
+    world::{World, index},
+};
+use rocketmq_agent_domain::{
+    desired::{ExpectedBroker, Instance, Partner, send_fence},
+    health::{
+        facts::{BrokerFacts, HaConnection, PairFacts, PartnerFacts, Runtime, ServiceFacts},
+        quiescence::PUTS,
+    },
+    language::Text,
+    observed::{ended::finding::HELD_BY_HAND, process::ProcessState},
+    rocketmq::{
+        flush::{self, Flush},
+        online::{FENCED, IN_SYNC_REPLICAS},
+    },
+    vocabulary::{Fact, InstanceName, Role, Timestamp},
+};
+use std::{
+    collections::{BTreeMap, BTreeSet},
+    net::{IpAddr, SocketAddr},
+};
+
+fn fact<T>(known: Option<T>) -> Fact<T> {
+    known.map_or(Fact::Unknown(Text::fixed("no answer", "no answer")), Fact::Known)
+}
+
+pub fn process_state(name: &InstanceName, unit: &Unit) -> ProcessState {
+    match &unit.process {
+        Some(process) if process.is_stopping => ProcessState::Stopping { pid: process.pid },
+        Some(process) => {
+            ProcessState::Running { pid: process.pid, started_at: Timestamp(0), fingerprint: String::new() }
+        }
+        None if unit.is_held => ProcessState::held(None, HELD_BY_HAND.with(&[("instance", name)])),
+        None => ProcessState::Stopped {
+            last_exit: None,
+            cause: unit.pending.clone(),
+            failures: unit.failures,
+            backing_off: false,
+            quarantined: false,
+            next_start_at: None,
+        },
+    }
+}
+
+fn config(expected: &ExpectedBroker, process: &Process) -> BTreeMap<String, String> {
+    let mut config = expected.config.clone();
+    let online = [
+        ("brokerRole", if process.role == Role::Master { "SYNC_MASTER" } else { "SLAVE" }),
+        (flush::KEY, process.flush.name()),
+        (flush::MARKER, Flush::Sync.name()),
+        (send_fence::KEY.name(), if process.refuses { FENCED } else { "0" }),
+    ];
+    config.extend(online.map(|(key, value)| (key.to_owned(), value.to_owned())));
+    if process.role == Role::Master {
+        config.insert(IN_SYNC_REPLICAS.to_owned(), process.waits_for.to_string());
+    }
+    config
+}
+
+impl World {
+    /// Returns what an instance answers; `None` if it does not.
+    pub fn probe(&self, at: usize, instance: &Instance) -> Option<ServiceFacts> {
+        let name = instance.launch.instance.as_str();
+        let (unit, process) = (self.unit(at, name)?, self.ask(at, at, name)?);
+        let Some(expected) = &instance.broker else {
+            return Some(ServiceFacts::Namesrv(Fact::Known(BTreeSet::new()), None));
+        };
+        let runtime = Runtime {
+            version: format!("V{}", process.version.to_string().replace('.', "_")),
+            min_offset: Some(0),
+            max_offset: unit.store.log.len() as u64 * MESSAGE,
+            figures: [(PUTS.to_owned(), f64::from(process.puts))].into(),
+            ..Runtime::default()
+        };
+        let namesrvs = self.hosts[at].desired.namesrvs.iter();
+        Some(ServiceFacts::Broker(Box::new(BrokerFacts {
+            runtime: Fact::Known(runtime),
+            config: Fact::Known(config(expected, process)),
+            registered: namesrvs.map(|address| (*address, fact(self.registered(at, *address, name)))).collect(),
+            pairs: expected.partners.iter().map(|partner| self.pair(at, process, partner, name)).collect(),
+            members: None,
+            unauthorized: None,
+            permission: Some(if process.is_read_only { 4 } else { 6 }),
+            missing_topics: BTreeSet::new(),
+            lost_address: None,
+        })))
+    }
+
+    fn registered(&self, at: usize, namesrv: SocketAddr, group: &str) -> Option<BTreeMap<u64, String>> {
+        let IpAddr::V4(address) = namesrv.ip() else { return None };
+        let namesrv = usize::from(address.octets()[3]) - 1;
+        self.ask(at, namesrv, "namesrv")?;
+        Some((0..self.hosts.len()).filter_map(|host| self.ask(namesrv, host, group)?.registration.clone()).collect())
+    }
+
+    fn pair(&self, at: usize, own: &Process, partner: &Partner, group: &str) -> PairFacts {
+        let host = index(&partner.host);
+        let other = self.ask(at, host, group);
+        let (master, slave) = if own.role == Role::Master { (Some(own), other) } else { (other, Some(own)) };
+        let connected = slave.filter(|it| it.connection.zip(master).is_some_and(|((pid, _), to)| pid == to.pid));
+        let end = || PartnerFacts { min_offset: Some(0), max_offset: self.hosts[host].units[group].store.end() };
+        PairFacts {
+            partner: fact(other.map(|_| end())),
+            ha_connection: Fact::Known(match connected {
+                Some(slave) if slave.has_heartbeat(self.now) => HaConnection::Standing,
+                Some(_) => HaConnection::Settling,
+                None => HaConnection::Missing,
+            }),
+            ha_reconnects: 0,
+            behind_for: None,
+            unauthorized: None,
+        }
+    }
+}
