@@ -173,7 +173,9 @@ fn resend_what_was_given_up(lab: &Lab) {
     lab.until_ready();
     let warnings = lab.instance("vm2", GROUP).unwrap().warnings;
     for warning in warnings.iter().filter(|it| it.id == "messages-set-aside") {
-        lab.host("vm2").ok(&["sh", "-c", warning.fix.split('`').nth(1).unwrap()]);
+        let resent = lab.host("vm2").exec(&["sh", "-c", warning.fix.split('`').nth(1).unwrap()]);
+        // With 3, it has kept ordered messages.
+        assert!(matches!(resent.status.code(), Some(0 | 3)), "{resent:?}");
     }
 }
 
