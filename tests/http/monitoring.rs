@@ -227,7 +227,10 @@ async fn a_prometheus_that_scrapes_an_agent_has_an_answer_for_every_panel() {
     let began = Instant::now();
     while !open.is_empty() && began.elapsed() < 3 * SOON {
         tokio::time::sleep(Duration::from_millis(500)).await;
-        if tokio::net::TcpStream::connect(prometheus).await.is_err() {
+        // It listens before it is ready, and answers queries with 503 meanwhile.
+        if tokio::net::TcpStream::connect(prometheus).await.is_err()
+            || crate::world::ask(prometheus, "GET", "/-/ready").await.status != 200
+        {
             continue;
         }
         let mut unanswered = Vec::new();
