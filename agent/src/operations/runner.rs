@@ -58,7 +58,7 @@ pub(super) struct Runner {
     handle: Handle,
     peers: Peers,
     began: Instant,
-    /// The topology of the document that was looked at last.
+    /// The runner's latest document, and its topology.
     topology: Option<(Document, Arc<Topology>)>,
     runs: BTreeMap<String, Run>,
     shown: watch::Sender<Vec<OperationReport>>,

@@ -111,7 +111,7 @@ impl Committed {
                 ));
             }
             let can_go = sight.operation.as_ref().is_some_and(|it| finding::DRAINED.is(&it.waits));
-            Ok(if can_go { Verdict::Over(()) } else { Verdict::Waits })
+            Ok(Verdict::over_if(can_go))
         })
         .await
     }
@@ -127,11 +127,10 @@ impl Committed {
         if let Some(code) = how.ends_here()? {
             return Ok(code);
         }
-        let (name, verdict) =
-            (format!("undrain-{host}"), |is_over| Ok(if is_over { Verdict::Over(()) } else { Verdict::Waits }));
+        let name = format!("undrain-{host}");
         if !self.has_majority() && self.silent.contains(&host) {
             say(text!("waiting until {host} answers", "等待 {host} 回答"))?;
-            let answers = self.watch(&name, |sight| verdict(sight.report.of_host(&host).is_some())).await;
+            let answers = self.watch(&name, |sight| Ok(Verdict::over_if(sight.report.of_host(&host).is_some()))).await;
             answers
                 .map_err(|_| text!("nothing was changed: {host} does not answer", "没有做任何更改：{host} 没有回答"))?;
             self = Self::read(settings).await?;
@@ -145,7 +144,8 @@ impl Committed {
         self.watch(&name, |sight| {
             let instances = sight.report.of_host(&host).map(|report| &report.instances);
             let is_open = instances.is_some_and(|all| all.iter().all(|it| !it.fences.contains(&Fence::HostDrain)));
-            verdict(is_open && (!self.has_majority() || !sight.document.placement().drained.contains_key(&host)))
+            let is_committed = !sight.document.placement().drained.contains_key(&host);
+            Ok(Verdict::over_if(is_open && (!self.has_majority() || is_committed)))
         })
         .await?;
         say(text!("{host} serves again", "{host} 重新提供服务"))?;

@@ -40,8 +40,8 @@ impl Committed {
             if let Some(code) = Self::joins(&name, &new.how)? {
                 return Ok(code);
             }
-            let ended = Verdict::Over(exit_code::code(exit_code::OK));
-            return self.watch(&name, |sight| Ok(if sight.operation.is_none() { ended } else { Verdict::Waits })).await;
+            self.watch(&name, |sight| Ok(Verdict::over_if(sight.operation.is_none()))).await?;
+            return Ok(exit_code::code(exit_code::OK));
         }
         let document = self.document();
         let text = with_groups(document.text(), document.placement().groups() + 1).context(UNREADABLE)?;

@@ -177,8 +177,7 @@ impl Committed {
 
     async fn until_promoted(&self, moves: &[Move]) -> anyhow::Result<ExitCode> {
         for next @ (group, host) in moves {
-            let verdict = |is_over| Ok(if is_over { Verdict::Over(()) } else { Verdict::Waits });
-            self.watch(&format!("promote-{group}"), |sight| verdict(leads(&sight.report, next))).await?;
+            self.watch(&format!("promote-{group}"), |sight| Ok(Verdict::over_if(leads(&sight.report, next)))).await?;
             say(text!("{group}: {host} is its master", "{group}：{host} 是它的主节点"))?;
         }
         Ok(exit_code::code(exit_code::OK))

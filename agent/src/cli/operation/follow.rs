@@ -40,13 +40,19 @@ pub struct Sight {
 }
 
 /// What a command makes of it.
-#[derive(Clone, Copy)]
 pub enum Verdict<T> {
     Over(T),
     /// The limit of the wait runs.
     Waits,
     /// The agents see to the limit.
     Runs,
+}
+
+impl Verdict<()> {
+    /// Ends the wait if a condition holds.
+    pub fn over_if(holds: bool) -> Self {
+        if holds { Self::Over(()) } else { Self::Waits }
+    }
 }
 
 impl Committed {
@@ -115,8 +121,7 @@ impl Committed {
         };
         let Intent { aim, outcome, .. } = self.watch(&name, judge).await?;
         if let Some(Outcome::Failed(why)) = outcome {
-            let why = Line::from(&why);
-            bail!(text!("{name} has ended without its result: {why}", "{name} 没有完成就结束了：{why}"));
+            bail!(failed(&name, &why));
         }
         say(self.result(&aim))?;
         Ok(exit_code::code(exit_code::OK))
@@ -141,6 +146,10 @@ impl Committed {
             _ => text!("{} is done", "{} 已完成", aim.name()),
         }
     }
+}
+
+pub(super) fn failed(name: &str, why: &str) -> Text {
+    text!("{name} has ended without its result: {}", "{name} 没有完成就结束了：{}", Line::from(why))
 }
 
 pub(super) fn interrupted(name: &str) -> Text {

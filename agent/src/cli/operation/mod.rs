@@ -25,7 +25,7 @@ use rocketmq_agent_domain::{
     },
     register::document::intent::{Aim, Intent, Outcome, Upgrade},
     topology,
-    vocabulary::{Line, safe_json},
+    vocabulary::safe_json,
 };
 use std::process::ExitCode;
 
@@ -109,9 +109,7 @@ async fn show(settings: &Settings, name: &str) -> anyhow::Result<()> {
     Ok(say(match (running, last) {
         (Some(running), _) => in_a_line(running),
         (None, Some((_, Intent { outcome: Some(Outcome::Done), .. }))) => text!("{name} is done", "{name} 已完成"),
-        (None, Some((_, Intent { outcome: Some(Outcome::Failed(why)), .. }))) => {
-            text!("{name} has ended without its result: {}", "{name} 没有完成就结束了：{}", Line::from(why))
-        }
+        (None, Some((_, Intent { outcome: Some(Outcome::Failed(why)), .. }))) => follow::failed(name, why),
         (None, Some(_)) if !is_held => follow::interrupted(name),
         (None, _) => bail!(unknown(name)),
     })?)
@@ -134,7 +132,7 @@ impl Committed {
     }
 
     /// Ends an intent. An upgrade goes back first, if the previous release can read what is stored.
-    pub(super) async fn abort_intent(mut self, intent: Intent, how: Planned) -> anyhow::Result<ExitCode> {
+    async fn abort_intent(mut self, intent: Intent, how: Planned) -> anyhow::Result<ExitCode> {
         let (document, name) = (self.document().clone(), intent.aim.name());
         let reason = Some(format!(" ({})", how.message)).filter(|_| !how.message.is_empty()).unwrap_or_default();
         let why = text!("{} aborted it{reason}", "{} 终止了它{reason}", author());
