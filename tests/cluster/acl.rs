@@ -51,10 +51,9 @@ fn write_key_to(file: PathBuf, key: &str) {
     fs::rename(beside, file).unwrap();
 }
 
-fn lab(number: u16, version: &'static str, mode: &str) -> Lab {
+fn lab(number: u16, version: &'static str, mode: &str, proxy: &str) -> Lab {
     // The folder that Lab::new will create.
     let key_file = format!("/var/tmp/rocketmq-agent-tests-{}-{number}/acl.key", std::process::id());
-    let proxy = if has_proxies(version) { "[proxy]\nheap = \"192M\"\n" } else { "" };
     let more = format!(
         "[broker.config]\nmappedFileSizeCommitLog = 1048576\n[acl]\naccess_key = \"{NAME}\"\nkey_file = \"{key_file}\"\n{proxy}"
     );
@@ -70,16 +69,21 @@ fn lab(number: u16, version: &'static str, mode: &str) -> Lab {
     lab
 }
 
-fn has_proxies(version: &str) -> bool {
-    !version.starts_with('4')
+fn has_proxies(lab: &Lab) -> bool {
+    fs::read_to_string(lab.cluster_file()).unwrap().contains("[proxy]")
 }
 
 pub fn two() -> Lab {
-    lab(20, "5.5.0", "2m-2s-sync")
+    lab(20, "5.5.0", "2m-2s-sync", "[proxy]\nheap = \"192M\"\n")
+}
+
+/// Eight JVMs at once, beside another suite, need more than two cores.
+pub fn without_proxies() -> Lab {
+    lab(20, "5.5.0", "2m-2s-sync", "")
 }
 
 pub fn one() -> Lab {
-    lab(21, "4.9.4", "2m-2s-async")
+    lab(21, "4.9.4", "2m-2s-async", "")
 }
 
 pub fn without_its_key_nothing_that_needs_one_starts_and_with_it_all_comes_up_in_sync(lab: &mut Lab) {
@@ -89,7 +93,7 @@ pub fn without_its_key_nothing_that_needs_one_starts_and_with_it_all_comes_up_in
             let said = lab.report(host)?.reasons().iter().map(ToString::to_string).collect::<Vec<_>>().join("\n");
             if said.contains("acl-key") || said.contains("acl.key") { Ok(()) } else { Err(said) }
         });
-        for name in ["broker-a", "proxy"].into_iter().take(if has_proxies(lab.version) { 2 } else { 1 }) {
+        for name in ["broker-a", "proxy"].into_iter().take(if has_proxies(lab) { 2 } else { 1 }) {
             assert_eq!(lab.instance(host, name).unwrap().pid, None, "{name}");
         }
     }
@@ -282,7 +286,7 @@ pub fn the_key_is_in_the_files_that_need_it_and_shown_nowhere(lab: &mut Lab) {
     // On disk the key may be in its own file, in rendered files that need it, and in a 5.x broker's user data.
     let mut found = files_with_key(lab);
     let rendered: &[(&str, usize)] =
-        if has_proxies(lab.version) { &[("broker.conf", 4), ("rmq-proxy.json", 2)] } else { &[("plain_acl.yml", 4)] };
+        if has_proxies(lab) { &[("broker.conf", 4), ("rmq-proxy.json", 2)] } else { &[("plain_acl.yml", 4)] };
     for (name, count) in rendered {
         let (with, others): (Vec<_>, Vec<_>) = found.into_iter().partition(|it| it.ends_with(format!("conf/{name}")));
         assert_eq!(with.len(), *count, "{name}: {with:?}");

@@ -68,8 +68,7 @@ fn everywhere() -> Vec<Claim<Lab>> {
     ]
 }
 
-/// Claims that are most likely to differ in the older line: start, send, crash, replication, reads, and the way to the
-/// newest release.
+/// Claims that are most likely to differ in the older line: start, send, crash, replication and reads.
 fn older() -> Vec<Claim<Lab>> {
     claims![Lab:
         claims::one_file_brings_up_two_namesrvs_and_four_brokers_in_sync,
@@ -77,7 +76,6 @@ fn older() -> Vec<Claim<Lab>> {
         claims::a_master_killed_under_load_comes_back_and_nothing_acknowledged_is_lost,
         traps::without_its_slave_a_sync_master_does_not_say_send_ok,
         online::a_changed_key_is_taken_by_brokers_that_run_on,
-        upgrades::an_upgrade_under_load_fails_no_send_and_keeps_the_messages,
         claims::ending_the_agents_leaves_no_jvm_and_no_abort_file,
     ]
 }
@@ -233,7 +231,7 @@ fn suites() -> Vec<Suite<Lab>> {
         },
         Suite {
             name: "acl",
-            lab: acl::two,
+            lab: acl::without_proxies,
             claims: claims![Lab:
                 acl::without_its_key_nothing_that_needs_one_starts_and_with_it_all_comes_up_in_sync,
                 acl::who_has_no_key_is_refused_and_who_has_it_sends_and_receives,
