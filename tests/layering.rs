@@ -140,7 +140,7 @@ fn only_the_converger_changes_a_running_jvm() {
         ".update_config(",
         ".create_topic(",
         ".create_subscription_group(",
-        "masters::create(",
+        ".create_on(",
         ".unregister_broker(",
         ".set_order_topic(",
         ".support_acting_masters(",

@@ -1,9 +1,10 @@
 //! Tests operations whose command dies half way, and whose other host is lost half way.
 
 use crate::{
+    commit_logs::all_logs_agree,
     lab::Lab,
     members::{key_of, until_it_has_the_topic},
-    one_file::{FILE, apply_with},
+    one_file::{FILE, SECRET, apply_with, cut_off},
     real::{LONG, poll, until, zip},
     silence::all_is_well,
     vm::{self, Vm},
@@ -164,14 +165,14 @@ pub fn a_promotion_outranks_a_drain_a_pause_and_a_trial(lab: &mut Lab) {
     lab.promote("vm1", GROUP);
     clients.until_acknowledged_by(GROUP, 200);
     lab.vm("vm2").boot();
-    resend_what_was_given_up(lab);
+    resend_what_was_given_up(lab, GROUP);
     all_is_well(lab, clients);
 }
 
 /// A master whose slave is drained or restarts acknowledges alone, and `--accept-loss` gives those messages up.
-fn resend_what_was_given_up(lab: &Lab) {
+fn resend_what_was_given_up(lab: &Lab, group: &str) {
     lab.until_ready();
-    let warnings = lab.instance("vm2", GROUP).unwrap().warnings;
+    let warnings = lab.instance("vm2", group).unwrap().warnings;
     for warning in warnings.iter().filter(|it| it.id == "messages-set-aside") {
         let resent = lab.host("vm2").exec(&["sh", "-c", warning.fix.split('`').nth(1).unwrap()]);
         // With 3, it has kept ordered messages.
@@ -210,7 +211,7 @@ pub fn a_promotion_interrupts_an_upgrade_which_can_be_typed_again(lab: &mut Lab)
     clients.until_acknowledged_by(GROUP, 200);
     until(LONG, "the operation has ended", || !runs(lab, "upgrade-5.5.1"));
     lab.vm("vm2").boot();
-    resend_what_was_given_up(lab);
+    resend_what_was_given_up(lab, GROUP);
     println!("{}", ok(&lab.vms[0], &format!("{upgrade} --yes")));
     assert!(runs_the_next_release(lab, "vm1", "broker-a") && runs_the_next_release(lab, "vm1", GROUP));
     all_is_well(lab, clients);
@@ -282,4 +283,56 @@ pub fn the_removal_of_a_host_outlives_its_command_and_a_lost_host(lab: &mut Lab)
     lab.lose("vm3");
     lab.until_ready();
     assert!(lab.instance("vm1", "broker-c").is_ok() && lab.instance("vm2", "broker-c").is_ok());
+}
+
+pub fn the_replacement_of_a_running_host_outlives_its_command_and_both_agents(lab: &mut Lab) {
+    let mut clients = Workload::start(lab, "replaced");
+    until_it_has_the_topic(lab, "vm1", GROUP);
+    interrupt(lab, "vm1", "host replace vm2 vm3 --address 10.77.0.3", || is_fenced(lab, "vm2", GROUP));
+    lab.vms.iter().for_each(|vm| drop(vm.ok(&["systemctl", "kill", "--signal=KILL", "rocketmq-agent"])));
+    until_done(lab, "replace-vm2");
+    lab.lose("vm2");
+    let (file, secret, release) = (lab.host("vm1").read(FILE), lab.host("vm1").read(SECRET), zip(lab.version));
+    let vm3 = lab.another("vm3");
+    vm3.copy_in(&release, "opt/rocketmq.zip");
+    vm3.write(FILE, &file);
+    vm3.write_secret(SECRET, &secret);
+    vm3.ok(&["systemctl", "enable", "--now", "rocketmq-agent"]);
+    lab.until_ready();
+    assert_eq!(lab.master_of(GROUP), "vm1");
+    clients.until_acknowledged_by(GROUP, 200);
+    clients.all_is_delivered(lab);
+}
+
+/// The slave keeps its store for as long as its master is away.
+pub fn a_resync_outlives_its_command_and_the_loss_of_the_masters_host(lab: &mut Lab) {
+    const NAME: &str = "resync-vm1-broker-b";
+    let clients = Workload::start(lab, "resynced");
+    until_it_has_the_topic(lab, "vm1", GROUP);
+    interrupt(lab, "vm1", "resync broker-b", || runs(lab, NAME));
+    lab.vm("vm2").power_off();
+    until_shown(lab, NAME, "vm2 does not answer");
+    assert_eq!(lab.instance("vm1", GROUP).unwrap().resynced_at, None);
+    lab.vm("vm2").boot();
+    until_done(lab, NAME);
+    assert!(lab.instance("vm1", GROUP).unwrap().resynced_at.is_some());
+    all_is_well(lab, clients);
+}
+
+pub fn one_command_chooses_a_side_after_promotions_on_both_sides(lab: &mut Lab) {
+    let mut clients = Workload::start(lab, "overruled");
+    until_it_has_the_topic(lab, "vm1", GROUP);
+    until_it_has_the_topic(lab, "vm2", "broker-a");
+    cut_off(&lab.vms, true);
+    lab.promote("vm1", GROUP);
+    lab.promote("vm2", "broker-a");
+    cut_off(&lab.vms, false);
+    println!("{}", follow_the_advice(lab.host("vm1"), "config overrule vm2"));
+    lab.until_ready();
+    assert_eq!(["broker-a", GROUP].map(|group| lab.master_of(group)), ["vm1"; 2]);
+    clients.until_acknowledged_by("broker-a", 200);
+    ["broker-a", GROUP].iter().for_each(|group| resend_what_was_given_up(lab, group));
+    clients.all_is_delivered(lab);
+    all_logs_agree(lab);
+    ["pause -m both", "resume"].iter().for_each(|words| drop(ok(lab.host("vm2"), words)));
 }

@@ -109,6 +109,13 @@ pub fn of_operations() -> Vec<Suite<Lab>> {
             operations::an_undrain_ends_without_its_command_when_the_host_is_in_sync,
         ),
         suite!("emergency", readme(), operations::a_promotion_outranks_a_drain_a_pause_and_a_trial),
+        suite!("overrule", readme(), operations::one_command_chooses_a_side_after_promotions_on_both_sides),
+        suite!("resync", readme(), operations::a_resync_outlives_its_command_and_the_loss_of_the_masters_host),
+        suite!(
+            "hand-over",
+            readme(),
+            operations::the_replacement_of_a_running_host_outlives_its_command_and_both_agents
+        ),
         suite!("upgrade", readme(), operations::an_upgrade_ends_without_its_command),
         suite!("upgrade-lost", readme(), operations::a_promotion_interrupts_an_upgrade_which_can_be_typed_again),
         suite!(

@@ -221,6 +221,8 @@ async fn texts_are_english_strings_unless_both_languages_are_asked_for() {
 async fn openapi_describes_exactly_the_fields_that_are_served() {
     let mut report = troubled("vm1");
     report.instances[1].reasons[0].values.insert("port".to_owned(), "10911".into());
+    report.instances[1].resynced_at = Some(Timestamp(1));
+    report.config.config_hosts.insert(report.host.clone());
     report.blocked = vec![Blocked { instance: None, cause: cause("id", "what", "fix") }];
     let waits = Some(cause("id", "what", "fix"));
     report.instances[1].rollout = Some(Turn { verb: Verb::Renew, phase: Phase::Waits, since: Timestamp(1), waits });

@@ -33,6 +33,8 @@ pub mod plan;
 
 pub mod health;
 
+pub mod runtime;
+
 pub mod admission;
 
 pub mod resend;

@@ -30,7 +30,7 @@ const PATIENCE: Patience = Patience { timeout: Duration::from_secs(3), fresh: Du
 /// Returns a client for the brokers and NameServers of the cluster.
 pub(super) fn client(desired: &Desired) -> Client {
     let client = Client::new(PATIENCE.timeout);
-    acl::renew(&client, desired.acl.as_ref(), &desired.over_tls);
+    acl::renew(&client, desired);
     client
 }
 

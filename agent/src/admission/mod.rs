@@ -17,6 +17,8 @@ mod seek;
 mod seeker;
 mod silence;
 
+pub use resync::ResyncOrder;
+
 use crate::{
     config::{
         inventory::Inventory,

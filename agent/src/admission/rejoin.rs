@@ -20,7 +20,7 @@ use rocketmq_agent_domain::{
     messages::Finding,
     placement::timeline::Timeline,
     rocketmq::commit_log::{Extent, TailState},
-    vocabulary::Role,
+    vocabulary::{Role, Timestamp},
 };
 use std::fmt::Display;
 
@@ -61,7 +61,10 @@ impl Admission {
             true if other.running || other.newest < timeline.number => return waits(None),
             true => self.compare(seeker, log, own.clone(), &other, tries).await,
             false if !has_joined => return waits(None),
-            false => self.follow(seeker, log, own.clone(), &other).await,
+            false => {
+                let given_up_until = if timeline.overrules() { Some(Timestamp::default()) } else { other.promoted_at };
+                self.follow(seeker, log, (own.clone(), &other), Redelivery::After(given_up_until)).await
+            }
         };
         let takes_over = is_promoted && !has_joined && timeline.lost.is_none();
         if takes_over
@@ -90,13 +93,13 @@ impl Admission {
         &self,
         seeker: &Seeker<'_>,
         log: &RemoteLog,
-        own: Extent,
-        other: &Extent,
+        (own, other): (Extent, &Extent),
+        redelivery: Redelivery,
     ) -> Result<Attempt, PairError> {
         let Some(from) = end_of_common(seeker, log, &own, other).await? else {
             return repair::slave(self, seeker, log, own, other).await;
         };
-        self.leave_branch(seeker, log, (from..own.end, other), Redelivery::After(other.promoted_at)).await
+        self.leave_branch(seeker, log, (from..own.end, other), redelivery).await
     }
 }
 

@@ -129,7 +129,7 @@ pub(super) async fn slave(
     other: &Extent,
 ) -> Result<Attempt, PairError> {
     let own = cut_off(admission, seeker, own).await?;
-    match admission.begin_anew(seeker, &own, other).await? {
+    match admission.begin_anew(seeker, log, &own, other).await? {
         Renewal::NotNeeded => follow(admission, seeker, log, own, other).await,
         Renewal::Waits(cause) => Ok(Attempt::Waits(Pending { cause, end: Some(own.end), lacks: false })),
         Renewal::Begun(folder) => {

@@ -11,17 +11,17 @@ use crate::{
     resend,
     store::{
         commit_log::{Comparison, LocalLog, Log, LogError, Pair, Side, compare},
-        divergence,
+        divergence, mark,
         set_aside::set_aside,
     },
     supervise,
-    sync::PairError,
+    sync::{PairError, RemoteLog},
 };
 use anyhow::{Context, bail};
 use rocketmq_agent_domain::{
     admission::{
         Lengths, enough,
-        finding::{NO_ROOM_FOR_RESYNC, SLAVE_TOO_SHORT},
+        finding::{NO_ROOM_FOR_RESYNC, RESYNC_WOULD_LOSE, SLAVE_TOO_SHORT},
     },
     desired::launch::StoreFormat,
     rocketmq::commit_log::{Extent, TailState},
@@ -38,7 +38,7 @@ use tracing::warn;
 /// The suffix of the note that a resync has begun. The note holds the folder's name, so that an attempt after a kill
 /// uses the same folder.
 const RESYNC: &str = ".resync";
-/// The suffix of a person's order. It counts only while the command that gave it keeps it locked.
+/// The suffix of a person's order. It counts only while its operation or command keeps it locked.
 const ORDER: &str = ".resync-order";
 /// Queues and the index need room beside the messages: a tenth of their size.
 const SHARE_OF_QUEUES: u64 = 10;
@@ -195,13 +195,14 @@ impl Admission {
         })
     }
 
-    /// Has a slave resynced if it starts while the order lasts.
+    /// Has a slave resynced if it starts while the order lasts. Of the messages that its master lacks then, only those
+    /// from `gives_up_from` on may be set aside.
     ///
     /// # Errors
     /// The note cannot be written.
-    pub fn resync(&self, name: &InstanceName) -> Result<ResyncOrder, FileError> {
+    pub fn resync(&self, name: &InstanceName, gives_up_from: Option<u64>) -> Result<ResyncOrder, FileError> {
         let path = self.path(name, ORDER);
-        self.write(&path, &std::process::id())?;
+        self.write(&path, &gives_up_from)?;
         let locked = File::open(&path).and_then(|file| file.lock().map(|()| ResyncOrder(file)));
         locked.map_err(files::failed(files::Doing::Write, &path))
     }
@@ -223,6 +224,7 @@ impl Admission {
     pub(super) async fn begin_anew(
         &self,
         seeker: &Seeker<'_>,
+        log: &RemoteLog,
         own: &Extent,
         other: &Extent,
     ) -> Result<Renewal, PairError> {
@@ -237,6 +239,14 @@ impl Admission {
             return Ok(Renewal::Waits(cause));
         }
         if !self.path(name, RESYNC).exists() {
+            if !has_gap {
+                let pair = Pair { local: &seeker.log, side: Side::Slave, remote: log };
+                let tail = Surplus::of::<_, PairError>(&pair, own, other).await?.tail;
+                if !tail.is_empty() && read(&self.path(name, ORDER)).is_none_or(|from: u64| tail.start < from) {
+                    let size = Size(tail.end - tail.start);
+                    return Ok(Renewal::Waits(RESYNC_WOULD_LOSE.with(&[("size", &size), ("instance", name)])));
+                }
+            }
             self.write(&self.path(name, RESYNC), &format!("set-aside-{}", clock::now().0))
                 .map_err(|error| LogError::Write { path: root.clone(), source: io::Error::other(error) })?;
         }
@@ -247,6 +257,8 @@ impl Admission {
             .log
             .with(move |_| set_aside(&store, &folder).map_err(|source| LogError::Write { path: root, source }))
             .await?;
+        let noted = mark::resync(seeker.launch).write(&clock::now());
+        noted.map_err(|error| LogError::Write { path: there.clone(), source: io::Error::other(error) })?;
         self.keep_store(name);
         Ok(Renewal::Begun(there))
     }
@@ -313,7 +325,7 @@ mod tests {
         let folder = tempfile::tempdir().unwrap();
         let admission = Admission::embedded(&Settings { state_dir: folder.path().to_owned(), ..Settings::default() });
         let name = "broker-a".parse().unwrap();
-        let order = admission.resync(&name).unwrap();
+        let order = admission.resync(&name, None).unwrap();
         assert!(admission.is_to_resync(&name));
         drop(order);
         assert!(admission.path(&name, ORDER).exists() && !admission.is_to_resync(&name));

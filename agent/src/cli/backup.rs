@@ -99,11 +99,11 @@ fn list(launch: &Launch) -> anyhow::Result<String> {
 
 fn show(launch: &Launch, at: Timestamp) -> anyhow::Result<()> {
     let had = lost_tables::at(launch, at)?;
-    for topic in had.topics.values() {
+    for topic in had.metadata.topics.values() {
         let (name, queues) = (&topic.topic_name, topic.write_queue_nums);
         say(text!("topic {name}: {queues} queues", "主题 {name}：{queues} 个队列"))?;
     }
-    for group in had.groups.keys() {
+    for group in had.metadata.groups.keys() {
         say(text!("consumer group {group}", "消费组 {group}"))?;
     }
     if had.is_empty() {

@@ -6,13 +6,13 @@ use crate::{
     config::settings::Settings,
     rocketmq::{
         acl,
-        masters::{self, Master},
-        remoting::{SubscriptionGroup, TopicConfig},
+        masters::{self, Master, Metadata},
+        remoting::TopicConfig,
     },
 };
 use anyhow::Context;
 use rocketmq_agent_domain::{desired::namesrv_addresses, language::Text, vocabulary::BrokerName};
-use std::{collections::BTreeMap, fmt, path::PathBuf, process::ExitCode, time::Duration};
+use std::{path::PathBuf, process::ExitCode, time::Duration};
 
 const TIMEOUT: Duration = Duration::from_secs(10);
 
@@ -28,22 +28,6 @@ pub(super) struct CopyTopics {
     yes: bool,
 }
 
-/// What one master lacks.
-struct Missing<'m> {
-    master: &'m Master,
-    topics: Vec<(&'m str, &'m TopicConfig)>,
-    groups: Vec<&'m SubscriptionGroup>,
-}
-
-impl fmt::Display for Missing<'_> {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let topics = self.topics.iter().map(|(_, it)| text!("topic {}", "主题 {}", it.topic_name));
-        let groups = self.groups.iter().map(|it| text!("consumer group {}", "消费组 {}", it.name));
-        let all = Text::join(&groups.chain(topics).collect::<Vec<_>>(), ", ");
-        write!(f, "{}: {all}", self.master.group)
-    }
-}
-
 impl CopyTopics {
     pub(super) async fn run(self, settings: Settings) -> anyhow::Result<ExitCode> {
         let cluster = running::cluster(self.file.as_deref(), &settings)?;
@@ -53,17 +37,16 @@ impl CopyTopics {
         let masters = masters::masters(&client, &info, cluster.topology.name.as_str()).await?;
         let wanted =
             |master: &Master| self.groups.is_empty() || self.groups.iter().any(|group| group.as_str() == master.group);
-        let missing: Vec<Missing<'_>> = masters
-            .iter()
-            .filter(|master| wanted(master))
-            .map(|master| lacks(master, &masters))
-            .filter(|it| !it.topics.is_empty() || !it.groups.is_empty())
-            .collect();
-        for Missing { master, topics, groups } in &missing {
-            for group in groups {
-                say(text!("{}: consumer group {}", "{}：消费组 {}", master.group, group.name))?;
+        let all = Metadata::of_any(masters.iter());
+        let missing =
+            masters.iter().filter(|it| wanted(it)).map(|master| (master, all.clone().missing_in(&master.has)));
+        let missing: Vec<_> = missing.filter(|(_, it)| !it.is_empty()).collect();
+        for (master, Metadata { topics, groups }) in &missing {
+            for group in groups.keys() {
+                say(text!("{}: consumer group {group}", "{}：消费组 {group}", master.group))?;
             }
-            for (from, topic) in topics {
+            for (name, topic) in topics {
+                let from = masters.iter().find(|it| it.has.topics.contains_key(name)).map_or("", |it| &it.group);
                 let TopicConfig { topic_name, read_queue_nums, write_queue_nums, perm, .. } = topic;
                 let queues = text!(
                     "{read_queue_nums} read and {write_queue_nums} write queues, perm {perm}",
@@ -87,32 +70,18 @@ impl CopyTopics {
             say(text!("nothing was changed", "什么也没有改变"))?;
             return Ok(exit_code::code(exit_code::FAILED));
         }
-        for it in &missing {
-            let audited = Audited::begins(&settings, "copy-topics", it.to_string(), "");
-            let topics: Vec<_> = it.topics.iter().map(|(_, topic)| *topic).collect();
-            let made = masters::create(&it.master.broker, &topics, &it.groups).await;
-            let made = made
-                .with_context(|| text!("not everything was created on {}", "在 {} 上没有全部建好", it.master.group));
+        for (Master { group, broker, .. }, it) in &missing {
+            let topics = it.topics.keys().map(|name| text!("topic {name}", "主题 {name}"));
+            let groups = it.groups.keys().map(|name| text!("consumer group {name}", "消费组 {name}"));
+            let what = format!("{group}: {}", Text::join(&groups.chain(topics).collect::<Vec<_>>(), ", "));
+            let audited = Audited::begins(&settings, "copy-topics", what, "");
+            let made = it.create_on(broker).await;
+            let made =
+                made.with_context(|| text!("not everything was created on {group}", "在 {group} 上没有全部建好"));
             audited.ended(text!("created, and read back to verify", "已建立，并已读回确认"), &made);
             made?;
-            say(text!("{}: created, and read back to verify", "{}：已建立，并已读回确认", it.master.group))?;
+            say(text!("{group}: created, and read back to verify", "{group}：已建立，并已读回确认"))?;
         }
         Ok(exit_code::code(exit_code::OK))
     }
-}
-
-/// Returns what a master lacks. If several others have a topic or group, the first one's settings count.
-fn lacks<'m>(master: &'m Master, all: &'m [Master]) -> Missing<'m> {
-    let others = || all.iter().filter(|other| other.group != master.group);
-    let mut topics = BTreeMap::new();
-    let mut groups = BTreeMap::new();
-    for other in others() {
-        for (name, topic) in other.topics.iter().filter(|(name, _)| !master.topics.contains_key(*name)) {
-            topics.entry(name).or_insert((other.group.as_str(), topic));
-        }
-        for (name, group) in other.groups.iter().filter(|(name, _)| !master.groups.contains_key(*name)) {
-            groups.entry(name).or_insert(group);
-        }
-    }
-    Missing { master, topics: topics.into_values().collect(), groups: groups.into_values().collect() }
 }

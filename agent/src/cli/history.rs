@@ -1,6 +1,6 @@
 //! `history`, `diff` and `config`: what was committed, and which host holds what.
 
-use super::{changes, duration::ago, exit_code, language::safe};
+use super::{changes, duration::ago, exit_code, language::safe, operation::Planned, overrule};
 use crate::{
     config::settings::Settings,
     control::{Client, ClusterConfig, audit::Line},
@@ -8,7 +8,11 @@ use crate::{
 use anyhow::Context;
 use clap::Subcommand;
 use comfy_table::{Table, presets};
-use rocketmq_agent_domain::{language::Text, register::Entry, vocabulary};
+use rocketmq_agent_domain::{
+    language::Text,
+    register::Entry,
+    vocabulary::{self, HostName},
+};
 use std::{
     io::{self, Write},
     process::ExitCode,
@@ -49,6 +53,13 @@ enum ConfigCommand {
         generation: Option<u64>,
         #[arg(long, help = help!("Print the whole document, as it is stored in a [sync.source]", "输出整份文档，与 [sync.source] 中保存的一样"))]
         document: bool,
+    },
+    #[command(about = help!("Keep this host's side after both sides of a partition have gone on without the other", "网络分隔的两边都在没有对方的情况下继续之后，保留这台主机的一边"))]
+    Overrule {
+        #[arg(help = help!("The host that gives its document up", "放弃自己文档的主机"))]
+        host: HostName,
+        #[command(flatten)]
+        how: Planned,
     },
 }
 
@@ -162,9 +173,10 @@ impl Diff {
 
 impl Config {
     pub(super) async fn run(self, settings: Settings) -> anyhow::Result<ExitCode> {
-        let client = Client::new(settings.control_socket);
+        let client = Client::new(settings.control_socket.clone());
         let mut out = io::stdout();
         match self.command {
+            ConfigCommand::Overrule { host, how } => return overrule::run(&settings, host, how).await,
             ConfigCommand::Status { json: true } => {
                 writeln!(out, "{}", serde_json::to_string_pretty(&client.status().await?)?)?;
             }

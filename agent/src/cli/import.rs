@@ -128,12 +128,12 @@ impl Import {
 async fn tables(masters: &[Master], has_users: bool) -> anyhow::Result<Tables> {
     let mut tables = Tables::default();
     for master in masters {
-        for (name, topic) in &master.topics {
+        for (name, topic) in &master.has.topics {
             let found = tables.topics.entry(name.clone()).or_default();
             found.0 = found.0.max(topic.write_queue_nums);
             found.1 = topic.attributes.get("message.type").cloned();
         }
-        tables.groups.extend(master.groups.iter().map(|(name, group)| (name.clone(), group.retries())));
+        tables.groups.extend(master.has.groups.iter().map(|(name, group)| (name.clone(), group.retries())));
         if has_users && master.broker.runtime_info().await?.release().is_some_and(|release| release >= (5, 3, 0)) {
             let rights = master.broker.rights().await?;
             for user in master.broker.users().await?.into_iter().filter(|user| !user.is_administrator()) {

@@ -37,6 +37,7 @@ mod mistakes;
 mod notify;
 mod operation;
 mod orders;
+mod overrule;
 mod overview;
 mod place;
 mod plan;

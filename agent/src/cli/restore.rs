@@ -7,7 +7,7 @@ use crate::{
     host::{accounts, clock},
     rocketmq::{
         acl,
-        masters::{self, MastersError},
+        masters::{self, MastersError, Metadata},
         remoting::{Broker, RemotingError},
     },
     store::{
@@ -114,10 +114,8 @@ impl Restore {
             bail!(text!("there is no copy from {} or before", "没有 {} 或更早的副本", clock::in_words(time)));
         }
         let master = master(inventory, instance).await?;
-        let (has, knows) = (master.topics().await?, master.subscription_groups().await?);
         let offsets = master.consumer_offsets().await?;
-        had.topics.retain(|name, _| !has.contains_key(name));
-        had.groups.retain(|name, _| !knows.contains_key(name));
+        had.metadata = had.metadata.missing_in(&Metadata::of(&master).await?);
         had.offsets.retain(|name, _| !offsets.contains_key(name));
         if had.is_empty() {
             say(text!(
@@ -136,9 +134,9 @@ impl Restore {
         &self,
         settings: &Settings,
         inventory: &Inventory,
-        Tables { topics, groups, offsets }: Tables,
+        Tables { metadata, offsets }: Tables,
     ) -> anyhow::Result<ExitCode> {
-        let name = &self.instance;
+        let (name, Metadata { topics, groups }) = (&self.instance, &metadata);
         let instance = inventory
             .desired
             .instance(name)
@@ -167,8 +165,7 @@ impl Restore {
         }
         let master = master(inventory, instance).await?;
         let audited = Audited::begins(settings, "restore", text!("{name}: {names}", "{name}：{names}"), "");
-        let (topics, groups): (Vec<_>, Vec<_>) = (topics.values().collect(), groups.values().collect());
-        let mut made = masters::create(&master, &topics, &groups).await;
+        let mut made = metadata.create_on(&master).await;
         if made.is_ok() {
             made = set(&master, &offsets).await.map_err(MastersError::from);
         }

@@ -4,11 +4,16 @@ use super::{
     audited::Audited,
     exit_code,
     language::{complain, say},
+    operation::{Committed, Planned},
     orders::Order,
     question::asked,
 };
 use crate::{admission::Admission, config::settings::Settings, rollout::ByHand};
-use rocketmq_agent_domain::vocabulary::InstanceName;
+use rocketmq_agent_domain::{
+    operations::step::Edit,
+    register::document::intent::{self, Aim},
+    vocabulary::InstanceName,
+};
 use std::process::ExitCode;
 
 #[derive(Debug, clap::Args)]
@@ -28,6 +33,12 @@ pub(super) struct Resync {
 impl Resync {
     pub(super) async fn run(self, settings: Settings) -> anyhow::Result<ExitCode> {
         let (name, admission) = (self.instance, Admission::of_this_host(&settings));
+        let how = Planned { message: self.message.clone(), dry_run: false, yes: true };
+        let running = |it: &Committed| it.running(&intent::Resync::name(&it.me, name.as_str()));
+        let cluster = Committed::read(&settings).await.ok();
+        if let (Some(intent), Some(cluster)) = (cluster.as_ref().and_then(running), &cluster) {
+            return cluster.follow(intent, &how).await;
+        }
         let found = admission.can_resync(&name).await?;
         say(text!(
             "{name} will copy all messages from {} again: {}",
@@ -72,12 +83,19 @@ impl Resync {
                 file.display()
             ))?;
         }
+        let gives_up_from = Some(found.surplus.tail.start).filter(|_| !found.surplus.tail.is_empty());
+        let (is_at_once, waits) = (found.runs && found.is_diverged, self.wait);
+        // Another operation may wait for this very slave.
+        if let Some(cluster) = cluster.filter(|it| it.shares_intents() && it.is_free().is_ok()) {
+            let (host, group) = (cluster.me.clone(), name.as_str().parse()?);
+            let last = cluster.report().await?.instance(name.as_str(), &host).and_then(|it| it.resynced_at);
+            let aim = Aim::Resync(intent::Resync { host, group, last, gives_up_from, is_at_once, waits });
+            return cluster.submit(aim, Edit::Nothing, &how).await;
+        }
         // The order ends with this command, so that a later start by somebody else surprises nobody.
-        let _order = admission.resync(&name)?;
+        let _order = admission.resync(&name, gives_up_from)?;
         let verb = if found.runs { ByHand::Restart } else { ByHand::Start };
-        let (instances, message) = (vec![name.clone().into()], self.message);
-        // The gate of a restart wants both members ready, which only this restart can bring about.
-        let order = Order { instances, now: found.runs && found.is_diverged, wait: self.wait, message };
+        let order = Order { instances: vec![name.into()], now: is_at_once, wait: waits, message: self.message };
         order.run(verb, settings).await
     }
 }

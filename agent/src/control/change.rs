@@ -8,6 +8,7 @@ use crate::{
 use rocketmq_agent_domain::{
     language::Text,
     operations::{
+        membership::Operation,
         precedence::{self, OnTrial, under_way},
         step::Edit,
     },
@@ -54,7 +55,14 @@ pub(super) fn decided(handle: &Handle, Decide { decision, author, message }: Dec
 ///
 /// # Errors
 /// The change is impossible, for the reason in words.
-pub fn changed(state_dir: &Path, handle: &Handle, apply: Apply) -> Result<Document, Text> {
+pub async fn changed(state_dir: &Path, handle: &Handle, apply: Apply) -> Result<Document, Text> {
+    let (state_dir, handle) = (state_dir.to_owned(), handle.clone());
+    // This may have to look up host names.
+    let next = tokio::task::spawn_blocking(move || document_for(&state_dir, &handle, apply)).await;
+    next.unwrap_or_else(|error| Err(Text::of(&error)))
+}
+
+fn document_for(state_dir: &Path, handle: &Handle, mut apply: Apply) -> Result<Document, Text> {
     let words = |error: proposal::ProposalError| chain(&error);
     let view = Arc::clone(&handle.view.borrow());
     let is_empty = view.source.as_ref().is_some_and(|source| source.is_empty);
@@ -91,6 +99,10 @@ pub fn changed(state_dir: &Path, handle: &Handle, apply: Apply) -> Result<Docume
         (Ok(trial), _) => trial,
     };
     let change = Change { author: apply.author, host: handle.book.me().clone(), time, message: apply.message };
+    if let Edit::Operation(Operation::Replace { lost, by, .. }) = &edit {
+        // The new host holds nothing yet, and nobody should have to wait for it.
+        apply.voters.later.extend((lost != by && view.source.is_none()).then(|| by.clone()));
+    }
     let cluster = match edit {
         Edit::Operation(operation) => proposal::after(&held, &operation),
         Edit::File(text, _) => proposal::cluster(&held, Path::new("cluster.toml"), text),

@@ -1,6 +1,6 @@
 //! The client of the control socket, used by the commands.
 
-use super::{Applied, Apply, ClusterConfig, Decide, Held, Leave, Ordered, Progress, SourceView, audit::Line};
+use super::{Applied, Apply, ClusterConfig, Decide, Held, Leave, Ordered, Overrule, Progress, SourceView, audit::Line};
 use bytes::Bytes;
 use http_body_util::{BodyExt, Full};
 use hyper::{Method, Request, StatusCode, body::Incoming};
@@ -99,6 +99,11 @@ impl Client {
     /// Asks the agent of a host to remove itself. It begins at once.
     pub async fn leave(&self, host: &HostName, leave: &Leave) -> Result<(), ControlError> {
         self.send(Method::POST, &format!("/leave/{host}"), serde_json::to_vec(leave)?).await.map(drop)
+    }
+
+    /// Asks the agent of a host to take this host's document.
+    pub async fn overrule(&self, host: &HostName, overrule: &Overrule) -> Result<(), ControlError> {
+        self.send(Method::POST, &format!("/overrule/{host}"), serde_json::to_vec(overrule)?).await.map(drop)
     }
 
     async fn ask<T: DeserializeOwned>(&self, method: Method, path: &str, body: Vec<u8>) -> Result<T, ControlError> {

@@ -12,6 +12,7 @@
 //! | `POST /order` | [`Ordered`]; a line of JSON for each [`Progress`] |
 //! | `POST /order/HOST` | the same for an instance of that host; its agent decides |
 //! | `POST /leave/HOST` | [`Leave`]: that host's agent removes itself |
+//! | `POST /overrule/HOST` | [`Overrule`]: that host takes this host's document instead of its own |
 //! | `GET /audit` | [`Line`](crate::control::audit::Line): who changed what here |
 //!
 //! Without a secret or a source, only orders for this host and the audit log are available.
@@ -116,6 +117,16 @@ pub struct Leave {
     pub leaves: ClusterName,
     /// Whether the messages on its host are deleted too.
     pub deletes_data: bool,
+    pub author: String,
+    /// The reason; may be empty.
+    pub message: String,
+}
+
+/// A request to an agent to give its document up for that of the host that asks.
+#[derive(Debug, Clone, Serialize, Deserialize)]
+pub struct Overrule {
+    /// The document that a person has chosen.
+    pub prevails: DocumentHash,
     pub author: String,
     /// The reason; may be empty.
     pub message: String,

@@ -1,7 +1,7 @@
 //! The server of the control socket.
 
 use super::{
-    Applied, Apply, ClusterConfig, Decide, Decision, Held, Leave, Ordered, Progress, SourceView,
+    Applied, Apply, ClusterConfig, Decide, Decision, Held, Leave, Ordered, Overrule, Progress, SourceView,
     audit::{Audit, Line, Who},
     change::{changed, decided, in_words},
     hosts,
@@ -14,7 +14,7 @@ use crate::{
     },
     peers::Peers,
     rollout::Order,
-    sync::{Handle, TakesOrders},
+    sync::{Handle, TakesOrders, held_by},
 };
 use axum::{
     Extension, Json, Router,
@@ -44,7 +44,6 @@ use std::{
 use tokio::{
     net::{UnixListener, UnixStream},
     sync::{mpsc, watch},
-    task::spawn_blocking,
 };
 use tracing::warn;
 
@@ -122,6 +121,7 @@ pub async fn serve(listener: UnixListener, doors: Doors) {
         .route("/order", post(order))
         .route("/order/{host}", post(order_elsewhere))
         .route("/leave/{host}", post(leave))
+        .route("/overrule/{host}", post(overrule))
         .route("/audit", get(audit))
         .layer(DefaultBodyLimit::max(3 * LONGEST))
         .with_state(doors);
@@ -204,10 +204,7 @@ async fn apply(
     let handle = doors.sync()?;
     let base = apply.base.map_or(text!("the first", "第一份"), |base| text!("to {base:.12}", "基于 {base:.12}"));
     let line = Line::asked(who, &apply.author, "apply", base, &apply.message);
-    let (state_dir, asked) = (doors.state_dir.clone(), handle.clone());
-    // This may have to look up host names.
-    let document = spawn_blocking(move || changed(&state_dir, &asked, apply)).await;
-    let document = document.unwrap_or_else(|error| Err(Text::of(&error)));
+    let document = changed(&doors.state_dir, handle, apply).await;
     Ok(Both(propose(&doors, handle, line, document).await))
 }
 
@@ -272,6 +269,16 @@ async fn leave(
     pass_on(&doors, &host, line, &leave).await
 }
 
+async fn overrule(
+    State(doors): State<Doors>,
+    Extension(who): Extension<Who>,
+    extract::Path(host): extract::Path<HostName>,
+    Json(overrule): Json<Overrule>,
+) -> Result<Response, Refusal> {
+    let line = Line::asked(who, &overrule.author, "overrule", host.to_string(), &overrule.message);
+    pass_on(&doors, &host, line, &overrule).await
+}
+
 /// Sends a request to the agent of another host. Returns its answer.
 async fn pass_on(doors: &Doors, host: &HostName, line: Line, request: &impl Serialize) -> Result<Response, Refusal> {
     let handle = doors.sync.as_ref().filter(|handle| handle.book.has_trust()).ok_or_else(|| {
@@ -302,10 +309,27 @@ impl Doors {
                 match serde_json::from_slice(&order) {
                     Ok(Asked::Order(ordered)) => take(&doors, Who::on(&from), ordered).await,
                     Ok(Asked::Leave(leave)) => doors.leave(Who::on(&from), leave).into_response(),
+                    Ok(Asked::Overrule(overrule)) => doors.give_way(from, overrule).await.into_response(),
                     Err(error) => Refusal(StatusCode::BAD_REQUEST, Text::of(&error)).into_response(),
                 }
             })
         })
+    }
+
+    /// Takes the document of the host that a person has chosen.
+    async fn give_way(&self, to: HostName, overrule: Overrule) -> Result<StatusCode, Refusal> {
+        let (handle, Overrule { prevails, author, message }) = (self.sync()?, overrule);
+        let line = Line::asked(Who::on(&to), &author, "overrule", self.host.to_string(), &message);
+        self.audit.note(line.clone());
+        let entry = held_by(to.clone(), Arc::clone(&handle.book)).await;
+        let entry = entry.map_err(|error| Refusal(StatusCode::BAD_GATEWAY, error.in_words()))?;
+        match entry.filter(|entry| entry.mark().hash == prevails) {
+            Some(entry) if handle.give_way(entry.clone()).await => {
+                self.ended(line, None, text!("this host has taken the document of {to}", "这台主机已采用 {to} 的文档"));
+                Ok(StatusCode::OK)
+            }
+            _ => Err(Refusal(StatusCode::CONFLICT, text!("a document has changed meanwhile", "文档在此期间改变了"))),
+        }
     }
 
     /// Lets the agent end and remove itself.
@@ -328,6 +352,7 @@ impl Doors {
 enum Asked {
     Order(Ordered),
     Leave(Leave),
+    Overrule(Overrule),
 }
 
 /// Returns the audit line of an order without an outcome yet.

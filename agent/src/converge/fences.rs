@@ -1,5 +1,5 @@
 //! Collects the facts for `rocketmq_agent_domain::health::fence`, and puts the fences into broker.conf. The task
-//! [`super::online`] puts them into running brokers. Two notes in a master's folder outlive the agent: that the agent
+//! [`super::broker`] puts them into running brokers. Two notes in a master's folder outlive the agent: that the agent
 //! took its permission, and that it was promoted and has taken no sends since.
 
 use super::metadata::new_masters;
@@ -14,7 +14,7 @@ use rocketmq_agent_domain::{
     admission::finding::PROMOTED,
     desired::{Desired, Instance, RenderedFile, launch::Launch, send_fence},
     health::{
-        fence::{self, Facts, Fences, Process, SETTLES, Shown},
+        fence::{self, Facts, Fences, Process, SETTLES},
         finding::PROMOTED_ALONE,
         permission::Taken,
         report::InstanceReport,
@@ -22,6 +22,8 @@ use rocketmq_agent_domain::{
     },
     observed::process::ProcessState,
     rocketmq::properties,
+    rollout::Turns,
+    runtime::Fencing,
     vocabulary::{Fact, InstanceName, Role, Timestamp},
 };
 use std::{borrow::Cow, collections::BTreeMap, fs, path::PathBuf};
@@ -39,33 +41,26 @@ pub struct Fenced {
     pub pid: u32,
     /// When this agent first heard it.
     pub answered_at: Timestamp,
-    pub process: Process,
-    pub shown: Shown,
+    pub fencing: Fencing,
 }
 
-/// Returns why a broker must take no sends. `refuses` says whether it refuses them now.
-pub(super) fn of(
-    desired: &Desired,
-    instance: &Instance,
-    holds: &Holds,
-    process: Process,
-    refuses: impl FnOnce() -> bool,
-) -> Fences {
+/// Returns the facts for a broker's fences. `refuses` says whether it refuses sends now.
+pub(super) fn facts(desired: &Desired, instance: &Instance, holds: &Holds, refuses: impl FnOnce() -> bool) -> Facts {
     let launch = &instance.launch;
-    let facts = Facts {
+    Facts {
         hold: holds.get(&launch.instance).copied(),
         is_host_drained: desired.drained.is_some(),
         is_new: new_masters::is_fenced(instance),
         is_disk_full: send_fence::is_due(instance, disk_gate::used(instance), refuses),
         is_promoted: promotion(launch).exists() || mark::settles_until(instance).is_some(),
         is_unverified: rewind::is_pending(launch),
-    };
-    fence::reasons(instance, facts, process)
+    }
 }
 
 /// Returns the fences for a broker's file.
 pub(super) fn for_file(desired: &Desired, instance: &Instance, holds: &Holds, process: Process) -> Fences {
-    of(desired, instance, holds, process.for_file(), || send_fence::says_so(&conf(instance).unwrap_or_default()))
+    let refuses = || send_fence::says_so(&conf(instance).unwrap_or_default());
+    fence::reasons(instance, facts(desired, instance, holds, refuses), process.for_file())
 }
 
 fn conf(instance: &Instance) -> Option<BTreeMap<String, String>> {
@@ -100,7 +95,7 @@ impl HostFences {
             };
             let running = running.get(name).filter(|it| Some(it.pid) == pid).cloned();
             let for_file =
-                for_file(desired, instance, holds, running.as_ref().map(|it| it.process).unwrap_or_default());
+                for_file(desired, instance, holds, running.as_ref().map(|it| it.fencing.process).unwrap_or_default());
             let is_read_only = !for_file.is_empty()
                 && instance.launch.role != Role::Slave
                 && (!may_answer || taken(&instance.launch).is_some());
@@ -121,7 +116,7 @@ impl HostFences {
     /// Adds the fences of an instance to its report.
     pub fn tell(&self, instance: &Instance, report: &mut InstanceReport) {
         let Some(OfBroker { for_file, running, .. }) = self.0.get(&instance.launch.instance) else { return };
-        let mut shown = running.as_ref().map(|it| it.shown.clone()).unwrap_or_default();
+        let mut shown = running.as_ref().map(|it| it.fencing.shown.clone()).unwrap_or_default();
         shown.fences.extend(for_file);
         let promoted = || {
             let until = running.as_ref().map(|it| it.answered_at + SETTLES).or_else(|| mark::settles_until(instance));
@@ -175,8 +170,17 @@ pub(super) fn note_taken(launch: &Launch, note: &Taken) -> Result<(), FileError>
 }
 
 /// Writes the usual note, unless there is one.
-pub(super) fn claim(launch: &Launch) -> Result<(), FileError> {
+fn claim(launch: &Launch) -> Result<(), FileError> {
     if taken(launch).is_some() { Ok(()) } else { note_taken(launch, &Taken::default()) }
+}
+
+/// Notes the fence of a turn that an earlier agent began without a note.
+pub(super) fn inherit(desired: &Desired, turns: &Turns) {
+    if let Some(Err(error)) =
+        turns.inherited.as_ref().and_then(|name| desired.instance(name)).map(|it| claim(&it.launch))
+    {
+        warn!("cannot take over the fence of a restart: {:#}", anyhow::Error::from(error));
+    }
 }
 
 /// Notes the fence in a file that is about to be written. Without the note, a broker that starts from it stays read-only.

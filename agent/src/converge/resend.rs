@@ -1,6 +1,7 @@
 //! Sends the set-aside files of this host's members that are due. It follows the report, so it does nothing while no
 //! member has the warning `resending`.
 
+use super::Inputs;
 use crate::{
     resend::{self, Order},
     rocketmq::{
@@ -10,7 +11,6 @@ use crate::{
 };
 use rocketmq_agent_domain::{
     desired::{Desired, Instance},
-    health::report::HostReport,
     resend::finding::RESENDING,
     vocabulary::InstanceName,
 };
@@ -20,7 +20,7 @@ use std::{
     thread,
     time::{Duration, Instant},
 };
-use tokio::sync::{oneshot, watch};
+use tokio::sync::oneshot;
 use tracing::debug;
 
 /// Longer than a master waits for its slave or its disk.
@@ -29,31 +29,28 @@ const TIMEOUT: Duration = Duration::from_secs(15);
 /// SEND_OK, and each such attempt leaves a duplicate.
 const WHILE_NOT_READY: u32 = 30;
 
-/// Starts the task.
-pub fn spawn(desired: watch::Receiver<Arc<Desired>>, mut report: watch::Receiver<Option<Arc<HostReport>>>) {
-    tokio::spawn(async move {
-        // For each member: since when it waits, and how many attempts have failed.
-        let mut waiting: BTreeMap<InstanceName, (Instant, u32)> = BTreeMap::new();
-        while report.changed().await.is_ok() {
-            let Some(now) = report.borrow_and_update().clone() else { continue };
-            for member in &now.instances {
-                let name = &member.instance;
-                if !member.warnings.iter().any(|cause| RESENDING.is(cause)) {
-                    waiting.remove(name);
-                    continue;
-                }
-                let (since, failures) = *waiting.entry(name.clone()).or_insert((Instant::now(), 0));
-                if since.elapsed() < resend::pause(failures) * if member.is_ready() { 1 } else { WHILE_NOT_READY } {
-                    continue;
-                }
-                let goal = Arc::clone(&desired.borrow());
-                if let Err(error) = on_own_thread(goal, name.clone()).await {
-                    debug!(instance = %name, "{name} cannot send its set-aside messages now: {error:#}");
-                }
-                waiting.insert(name.clone(), (Instant::now(), failures.saturating_add(1)));
+pub(super) async fn run(Inputs { goal, mut report, .. }: Inputs) {
+    // For each member: since when it waits, and how many attempts have failed.
+    let mut waiting: BTreeMap<InstanceName, (Instant, u32)> = BTreeMap::new();
+    while report.changed().await.is_ok() {
+        let Some(now) = report.borrow_and_update().clone() else { continue };
+        for member in &now.instances {
+            let name = &member.instance;
+            if !member.warnings.iter().any(|cause| RESENDING.is(cause)) {
+                waiting.remove(name);
+                continue;
             }
+            let (since, failures) = *waiting.entry(name.clone()).or_insert((Instant::now(), 0));
+            if since.elapsed() < resend::pause(failures) * if member.is_ready() { 1 } else { WHILE_NOT_READY } {
+                continue;
+            }
+            let desired = Arc::clone(&goal.borrow().desired);
+            if let Err(error) = on_own_thread(desired, name.clone()).await {
+                debug!(instance = %name, "{name} cannot send its set-aside messages now: {error:#}");
+            }
+            waiting.insert(name.clone(), (Instant::now(), failures.saturating_add(1)));
         }
-    });
+    }
 }
 
 /// The sender reads large files and syncs its journal. The agent does not wait for this thread when it ends.
@@ -74,7 +71,7 @@ async fn on_own_thread(goal: Arc<Desired>, name: InstanceName) -> anyhow::Result
 async fn send_due(goal: &Desired, instance: &Instance) -> anyhow::Result<()> {
     let Some(expected) = &instance.broker else { return Ok(()) };
     let client = Client::new(TIMEOUT);
-    acl::renew(&client, goal.acl.as_ref(), &goal.over_tls);
+    acl::renew(&client, goal);
     let address = expected.master().map_or(instance.address, |master| master.address);
     let master = Broker::new(&client, address.to_string(), TIMEOUT);
     let mut ended = Ok(());

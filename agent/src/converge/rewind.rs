@@ -1,13 +1,9 @@
 //! Moves the consumers of a master back to the fork, after its log was shortened. Every round of the probe wakes it.
 //! Admission leaves the order; the rules are in `rocketmq_agent_domain::admission::rewind`.
 
+use super::Jvm;
 use crate::{
-    host::accounts::Account,
-    probe::{Changed, Service, Services},
-    rocketmq::{
-        acl,
-        remoting::{Broker, Client, RemotingError},
-    },
+    rocketmq::remoting::{Broker, RemotingError},
     store::{commit_log::LocalLog, rewind},
 };
 use rocketmq_agent_domain::{
@@ -15,16 +11,13 @@ use rocketmq_agent_domain::{
         offsets::Offsets,
         rewind::{QueueForks, Reset, Rewind, queues},
     },
-    desired::{Desired, Instance},
-    health::facts::ServiceFacts,
-    vocabulary::{InstanceName, Role, Timestamp},
+    desired::Instance,
+    vocabulary::{Role, Timestamp},
 };
 use std::{
-    collections::{BTreeMap, BTreeSet},
-    sync::Arc,
+    collections::BTreeSet,
     time::{Duration, Instant},
 };
-use tokio::sync::watch;
 use tracing::{debug, error, info, warn};
 
 const TIMEOUT: Duration = Duration::from_secs(5);
@@ -33,8 +26,7 @@ const WINDOW: Duration = Duration::from_secs(120);
 
 /// The progress of one order on one process.
 struct Run {
-    /// The pid, and the time of the order.
-    key: (u32, Timestamp),
+    ordered_at: Timestamp,
     began: Instant,
     /// The offsets at the first look; `None` before it.
     first: Option<Offsets>,
@@ -52,60 +44,47 @@ struct Master<'m> {
     resets_itself: bool,
 }
 
-/// Starts the task.
-pub fn spawn(
-    desired: watch::Receiver<Arc<Desired>>,
-    services: watch::Receiver<Services>,
-    mut rounds: watch::Receiver<()>,
-    changed: Changed,
-    account: Option<Account>,
-) {
-    tokio::spawn(async move {
-        let (client, mut runs) = (Client::new(TIMEOUT), BTreeMap::<InstanceName, Run>::new());
-        while rounds.changed().await.is_ok() {
-            let goal = Arc::clone(&desired.borrow());
-            for instance in goal.instances.iter().filter(|it| it.launch.role == Role::Master) {
-                let (name, note) = (&instance.launch.instance, rewind::note(&instance.launch));
-                let (Ok(Some(order)), Some(store)) = (note.read(), &instance.launch.store) else { continue };
-                let Some((pid, resets_itself)) = services.borrow().get(name).and_then(serving) else { continue };
-                acl::renew(&client, goal.acl.as_ref(), &goal.over_tls);
-                let broker = Broker::new(&client, instance.address.to_string(), TIMEOUT);
-                let log = LocalLog::new(store.commit_log.clone(), account);
-                let master = Master { instance, broker, log, resets_itself };
-                let key = (pid, order.at);
-                let kept = runs.remove(name).filter(|run| run.key == key);
-                let mut run = kept.unwrap_or_else(|| Run::new(key));
-                match run.step(&master, &order).await {
-                    Ok(()) if !order.is_applied => changed.notify_one(),
-                    Ok(()) => {}
-                    Err(_) if run.began.elapsed() >= WINDOW && order.is_applied => {
-                        note.remove().unwrap_or_else(|error| warn!("{:#}", anyhow::Error::from(error)));
-                    }
-                    Err(error) if order.is_overdue => debug!(instance = %name, "{name}: no rewind yet: {error:#}"),
-                    // The master is fenced meanwhile, and that must end.
-                    Err(error) if run.began.elapsed() >= WINDOW => {
-                        error!(instance = %name, "{name}: its consumers are not moved back, and may skip messages: {error:#}");
-                        let noted = note.write(&Rewind { is_overdue: true, ..order });
-                        noted.unwrap_or_else(|error| warn!("{:#}", anyhow::Error::from(error)));
-                    }
-                    Err(error) => warn!(instance = %name, "{name}: cannot move its consumers back yet: {error:#}"),
-                }
-                runs.insert(name.clone(), run);
+pub(super) async fn run(mut jvm: Jvm) {
+    let mut last: Option<Run> = None;
+    while let Some(goal) = jvm.round().await {
+        let Some(instance) = goal.desired.instance(&jvm.name).filter(|it| it.launch.role == Role::Master) else {
+            continue;
+        };
+        let (name, note) = (&jvm.name, rewind::note(&instance.launch));
+        let (Ok(Some(order)), Some(store)) = (note.read(), &instance.launch.store) else { continue };
+        let Some(resets_itself) = resets_itself(&jvm) else { continue };
+        let (broker, log) =
+            (jvm.broker(instance, TIMEOUT), LocalLog::new(store.commit_log.clone(), jvm.inputs.account));
+        last.take_if(|run| run.ordered_at != order.at);
+        let run = last.get_or_insert_with(|| Run::new(order.at));
+        match run.step(&Master { instance, broker, log, resets_itself }, &order).await {
+            Ok(()) if !order.is_applied => jvm.inputs.changed.notify_one(),
+            Ok(()) => {}
+            Err(_) if run.began.elapsed() >= WINDOW && order.is_applied => {
+                note.remove().unwrap_or_else(|error| warn!("{:#}", anyhow::Error::from(error)));
             }
+            Err(error) if order.is_overdue => debug!(instance = %name, "{name}: no rewind yet: {error:#}"),
+            // The master is fenced meanwhile, and that must end.
+            Err(error) if run.began.elapsed() >= WINDOW => {
+                error!(instance = %name, "{name}: its consumers are not moved back, and may skip messages: {error:#}");
+                let noted = note.write(&Rewind { is_overdue: true, ..order });
+                noted.unwrap_or_else(|error| warn!("{:#}", anyhow::Error::from(error)));
+            }
+            Err(error) => warn!(instance = %name, "{name}: cannot move its consumers back yet: {error:#}"),
         }
-    });
+    }
 }
 
-/// Returns the pid of a broker that answers as master, and whether it resets offsets itself.
-fn serving(service: &Service) -> Option<(u32, bool)> {
-    let ServiceFacts::Broker(facts) = &service.facts else { return None };
+/// Returns whether a broker resets offsets itself; `None` unless it answers as master.
+fn resets_itself(jvm: &Jvm) -> Option<bool> {
+    let facts = jvm.facts()?;
     let config = facts.config.known().filter(|config| config.get("brokerId").is_some_and(|id| id == "0"))?;
-    Some((service.pid, config.get("useServerSideResetOffset").is_some_and(|value| value == "true")))
+    Some(config.get("useServerSideResetOffset").is_some_and(|value| value == "true"))
 }
 
 impl Run {
-    fn new(key: (u32, Timestamp)) -> Self {
-        Self { key, began: Instant::now(), first: None, done: BTreeSet::new(), forks: QueueForks::new() }
+    fn new(ordered_at: Timestamp) -> Self {
+        Self { ordered_at, began: Instant::now(), first: None, done: BTreeSet::new(), forks: QueueForks::new() }
     }
 
     async fn step(&mut self, master: &Master<'_>, order: &Rewind) -> anyhow::Result<()> {

@@ -1,53 +1,25 @@
 //! Wakes a slave of this host as soon as it could connect to its master. Until it does, sends to a sync master time out.
 //! The slave only does sooner what it would do within 5 s: it gets no address that it does not have already.
 
-use super::online::Goal;
+use super::TIMEOUT;
 use crate::{
-    probe::Services,
-    rocketmq::{
-        acl,
-        remoting::{Broker, Client, HA_HEARTBEAT, HaStatus, RemotingError, WakeUp},
-    },
+    rocketmq::remoting::{Broker, Client, HA_HEARTBEAT, HaStatus, RemotingError, WakeUp},
     store::mark,
 };
 use rocketmq_agent_domain::{
     desired::{Instance, Partner, conf::ACTING},
-    health::facts::{BrokerFacts, ServiceFacts},
-    vocabulary::{InstanceName, Version},
+    health::facts::BrokerFacts,
+    vocabulary::Version,
 };
-use std::{collections::BTreeMap, ops::RangeInclusive, sync::Arc, time::Duration};
-use tokio::{sync::watch, task::JoinHandle, time::sleep};
+use std::{ops::RangeInclusive, time::Duration};
+use tokio::{task::JoinHandle, time::sleep};
 use tracing::{debug, info};
 
 /// The releases whose handling of the requests is known.
 const RELEASES: RangeInclusive<Version> = Version::new(5, 3, 3)..=Version::new(5, 5, 1);
-const TIMEOUT: Duration = Duration::from_secs(3);
 /// The pause between two checks whether both members answer, and how many checks fit between two slow rounds of the probe.
 const PAUSE: Duration = Duration::from_millis(200);
 const CHECKS: u32 = 15;
-
-/// Starts the task. Every round of the probe wakes it.
-pub fn spawn(goals: watch::Receiver<Arc<Goal>>, services: watch::Receiver<Services>, mut rounds: watch::Receiver<()>) {
-    tokio::spawn(async move {
-        let client = Client::new(TIMEOUT);
-        let mut slaves: BTreeMap<InstanceName, Slave> = BTreeMap::new();
-        while rounds.changed().await.is_ok() {
-            let (goal, services) = (Arc::clone(&goals.borrow()), services.borrow().clone());
-            for instance in goal.desired.instances.iter().filter(|_| !goal.waits) {
-                let name = &instance.launch.instance;
-                let (Some(master), Some(service)) = (master_of(instance), services.get(name)) else { continue };
-                let ServiceFacts::Broker(facts) = &service.facts else { continue };
-                let slave = slaves.entry(name.clone()).or_default();
-                if let Some(wakes) = slave.next(instance, service.pid, facts).await {
-                    acl::renew(&client, goal.desired.acl.as_ref(), &goal.desired.over_tls);
-                    let master = wakes.then(|| master.clone());
-                    // A task for each slave, so that one lost master delays no other group.
-                    slave.attempt = Some(tokio::spawn(attempt(client.clone(), instance.clone(), master)));
-                }
-            }
-        }
-    });
-}
 
 /// Returns the master of a slave that may be woken. Keys that the cluster file sets are the operator's.
 fn master_of(instance: &Instance) -> Option<&Partner> {
@@ -55,31 +27,32 @@ fn master_of(instance: &Instance) -> Option<&Partner> {
     broker.master().filter(|_| ![ACTING, HA_HEARTBEAT].iter().any(|key| broker.config.contains_key(*key)))
 }
 
+/// The wake-ups of one process.
 #[derive(Default)]
-struct Slave {
+pub(super) struct Slave {
     /// Ends with whether the slave was woken.
     attempt: Option<JoinHandle<bool>>,
-    /// The process that was woken and has not connected since. A second wake-up would not help it.
-    woken: Option<u32>,
+    /// It was woken and has not connected since. A second wake-up would not help it.
+    is_woken: bool,
 }
 
 impl Slave {
-    /// Returns whether the next attempt wakes the slave, or only finishes an earlier wake-up; `None` if none is due.
-    async fn next(&mut self, instance: &Instance, pid: u32, facts: &BrokerFacts) -> Option<bool> {
-        if let Some(attempt) = self.attempt.take_if(|it| it.is_finished())
-            && attempt.await.unwrap_or_default()
-        {
-            self.woken = Some(pid);
+    /// Begins an attempt that wakes the slave, or that finishes an earlier wake-up, if one is due.
+    pub async fn converge(&mut self, client: &Client, instance: &Instance, facts: &BrokerFacts) {
+        let Some((master, broker)) = master_of(instance).zip(instance.broker.as_ref()) else { return };
+        if let Some(attempt) = self.attempt.take_if(|it| it.is_finished()) {
+            self.is_woken |= attempt.await.unwrap_or_default();
         }
-        if facts.is_connected() {
-            self.woken = None;
-        }
+        self.is_woken &= !facts.is_connected();
         // The loop is about to stop a store of an earlier timeline. It must not follow the new master before that.
-        let newest = instance.broker.as_ref()?.newest_timeline();
-        let is_current = || mark::timeline(&instance.launch).is_ok_and(|own| own >= newest);
-        let wakes = facts.lacks_connection() && self.woken != Some(pid) && is_current();
+        let is_current = || mark::timeline(&instance.launch).is_ok_and(|own| own >= broker.newest_timeline());
+        let wakes = facts.lacks_connection() && !self.is_woken && is_current();
         let is_unfinished = facts.config.known().is_some_and(|config| WakeUp::of(config) == WakeUp::Unfinished);
-        (self.attempt.is_none() && (wakes || is_unfinished)).then_some(!is_unfinished)
+        if self.attempt.is_none() && (wakes || is_unfinished) {
+            // The attempt waits for the master, and the slave's registration must not wait for that.
+            let master = (!is_unfinished).then(|| master.clone());
+            self.attempt = Some(tokio::spawn(attempt(client.clone(), instance.clone(), master)));
+        }
     }
 }
 

@@ -9,7 +9,9 @@ use std::{
 };
 
 /// How long a file must stay unchanged before it is read.
-pub(super) const STILL: Duration = Duration::from_secs(1);
+const STILL: Duration = Duration::from_secs(1);
+/// The pause between two checks while the loop rests.
+const POLL: Duration = Duration::from_secs(5);
 
 /// A file, what was last seen of it and what was last taken.
 pub(super) struct FileWatch {
@@ -43,6 +45,14 @@ impl FileWatch {
             self.since = now;
         }
         !self.is_new() || now.saturating_duration_since(self.since) >= STILL
+    }
+
+    /// Waits until the file is worth another check: it has changed, or has had the time to become stable.
+    pub async fn changed(&self) {
+        tokio::time::sleep(if self.is_new() { STILL } else { POLL }).await;
+        while !self.is_new() && Stamp::read(&self.path) == self.seen {
+            tokio::time::sleep(POLL).await;
+        }
     }
 
     /// Returns whether the file differs from what was taken.

@@ -13,7 +13,7 @@ use rocketmq_agent_domain::{
     vocabulary::Line,
 };
 use std::{path::PathBuf, time::Duration};
-use tokio::{sync::watch, task::spawn_blocking, time::sleep};
+use tokio::{sync::watch, time::sleep};
 use tracing::{info, warn};
 
 /// The author of what was found in the repository. By it, each host knows what was followed last.
@@ -67,10 +67,7 @@ async fn offer(handle: &Handle, held: Entry, text: String, name: &str, state_dir
         message: format!("{name} at {}", clock::in_words(clock::now())),
         ..Apply::default()
     };
-    let of_register = handle.clone();
-    // This may have to look up host names.
-    let document = spawn_blocking(move || changed(&state_dir, &of_register, apply)).await;
-    let document = document.unwrap_or_else(|error| Err(Text::of(&error)))?;
+    let document = changed(&state_dir, handle, apply).await?;
     keeps_brokers(held.document().placement(), document.placement())?;
     let generation = document.generation();
     match handle.propose(document).await {

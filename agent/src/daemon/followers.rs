@@ -3,7 +3,7 @@
 
 use crate::{
     config::{cluster::Cluster, settings::Settings},
-    converge::online,
+    converge,
     http::ConfigView,
     peers::{
         Peers,
@@ -18,7 +18,7 @@ use rocketmq_agent_domain::{
     desired::{Desired, TargetGroup, conf::address_list, metrics_targets, namesrv_addresses},
     plan,
     register::document::{Change, config_hosts},
-    rollout::{borrowers, endpoints, order},
+    rollout::{borrowers, order},
     topology::Topology,
     vocabulary::{Cause, HostName},
 };
@@ -29,12 +29,14 @@ use tokio::sync::watch;
 pub(super) struct Followers {
     /// The other hosts' agents.
     pub peers: Arc<Peers>,
+    /// The same, for answers that decisions depend on.
+    pub trusted_peers: Arc<Peers>,
     /// What this host should have.
     pub desired: watch::Sender<Arc<Desired>>,
     /// What the roll-out works towards.
     pub rollout: watch::Sender<Arc<rollout::Goal>>,
     /// What running brokers should have.
-    pub online: watch::Sender<Arc<online::Goal>>,
+    pub converge: watch::Sender<Arc<converge::Goal>>,
     /// What this host connects to.
     pub targets: watch::Sender<Arc<[Target]>>,
     /// The NameServers, for clients. `converge::namesrvs::listing` keeps the list up to date.
@@ -48,12 +50,14 @@ pub(super) struct Followers {
 impl Followers {
     /// `reports` asks agents that do not show their reports to everybody.
     pub fn open(settings: &Settings, goal: &Goal, reports: Option<Arc<RemoteReports>>) -> Self {
-        let peers = Peers::new(goal.desired.host.clone(), agents(&goal.cluster.topology)).behind_doors(reports);
+        let peers = || Peers::new(goal.desired.host.clone(), agents(&goal.cluster.topology));
+        let desired = Arc::new(goal.desired.clone());
         Self {
-            peers: Arc::new(peers),
-            desired: watch::Sender::new(Arc::new(goal.desired.clone())),
-            rollout: watch::Sender::new(Arc::new(rollout_goal(goal))),
-            online: watch::Sender::new(Arc::new(online_goal(goal))),
+            peers: Arc::new(peers().behind_doors(reports.clone())),
+            trusted_peers: Arc::new(peers().trusted(reports)),
+            rollout: watch::Sender::new(Arc::new(rollout_goal(goal, &desired))),
+            converge: watch::Sender::new(Arc::new(converge_goal(goal, &desired))),
+            desired: watch::Sender::new(desired),
             targets: watch::Sender::new(targets(goal)),
             nsaddr: watch::Sender::new(address_list(&public_namesrvs(&goal.cluster)).into()),
             scraped: watch::Sender::new(scraped(&goal.cluster)),
@@ -62,10 +66,11 @@ impl Followers {
     }
 
     pub fn update(&self, settings: &Settings, goal: &Goal) {
-        self.peers.set(agents(&goal.cluster.topology));
-        self.desired.send_replace(Arc::new(goal.desired.clone()));
-        self.rollout.send_replace(Arc::new(rollout_goal(goal)));
-        self.online.send_replace(Arc::new(online_goal(goal)));
+        let desired = Arc::new(goal.desired.clone());
+        [&self.peers, &self.trusted_peers].iter().for_each(|peers| peers.set(agents(&goal.cluster.topology)));
+        self.rollout.send_replace(Arc::new(rollout_goal(goal, &desired)));
+        self.converge.send_replace(Arc::new(converge_goal(goal, &desired)));
+        self.desired.send_replace(desired);
         self.targets.send_replace(targets(goal));
         self.scraped.send_replace(scraped(&goal.cluster));
         self.config.send_replace(Arc::new(config_view(settings, goal)));
@@ -76,8 +81,8 @@ fn agents(topology: &Topology) -> Vec<(HostName, SocketAddr)> {
     topology.hosts.iter().map(|host| (host.name.clone(), SocketAddr::new(host.address, host.agent_port))).collect()
 }
 
-fn rollout_goal(goal: &Goal) -> rollout::Goal {
-    let (cluster, desired) = (&goal.cluster, &goal.desired);
+fn rollout_goal(goal: &Goal, desired: &Arc<Desired>) -> rollout::Goal {
+    let cluster = &goal.cluster;
     // A witness that is down must not delay the restart of a broker.
     let agents = agents(&cluster.topology).into_iter().filter(|(host, _)| !cluster.topology.is_witness(host));
     let (agents, order): (Vec<_>, _) = (agents.collect(), order(&cluster.placement));
@@ -85,30 +90,24 @@ fn rollout_goal(goal: &Goal) -> rollout::Goal {
     let borrowers: Vec<&HostName> = borrowers(&order, &desired.host).filter(|_| sync).collect();
     let borrowers = agents.iter().filter(|(host, _)| borrowers.contains(&host)).cloned().collect();
     rollout::Goal {
-        host: desired.host.clone(),
+        desired: Arc::clone(desired),
         // An upgrade is an order to restart.
         restart: if goal.config.is_upgrading { Restart::Auto } else { cluster.topology.restart },
         paused: goal.config.paused.as_ref().map(paused),
         order,
-        endpoints: endpoints(desired),
         borrowers,
         agents,
-        cluster: cluster.topology.name.to_string(),
         sync,
-        controllers: desired.controllers.clone(),
-        brokers: desired.brokers.clone(),
-        acl: desired.acl.clone(),
-        over_tls: desired.over_tls.clone(),
         cluster_file: cluster.file_digest(),
         placement: cluster.placement_digest(),
     }
 }
 
-fn online_goal(goal: &Goal) -> online::Goal {
+fn converge_goal(goal: &Goal, desired: &Arc<Desired>) -> converge::Goal {
     let agents = agents(&goal.cluster.topology);
     let config_hosts = if goal.config.synced { config_hosts(&goal.cluster.topology) } else { BTreeSet::new() };
-    online::Goal {
-        desired: goal.desired.clone(),
+    converge::Goal {
+        desired: Arc::clone(desired),
         agents,
         config_hosts,
         public_namesrvs: public_namesrvs(&goal.cluster),

@@ -15,7 +15,7 @@ mod synced;
 use self::{
     base::{account_problem, claim_base},
     certificates::Certificates,
-    file_watch::{FileWatch, STILL},
+    file_watch::FileWatch,
     followers::Followers,
     names::Names,
     notify::Notify,
@@ -187,22 +187,20 @@ impl Daemon {
         let (peers, seen) = (Arc::clone(&followers.peers), report.subscribe());
         crate::notify::spawn(settings.notify_file.clone(), &settings.state_dir, peers, seen);
         let (state_dir, aim) = (settings.state_dir.clone(), followers.rollout.subscribe());
-        let rollout = rollout::spawn(state_dir, aim, report.subscribe(), ordered, reports.clone(), changed.clone());
-        let (leaves, operations) =
-            (doors.leaves.subscribe(), operations::spawn(doors, report.subscribe(), reports.clone()));
+        let rollout = rollout::spawn(state_dir, aim, report.subscribe(), ordered, reports, changed.clone());
+        let (leaves, peers) = (doors.leaves.subscribe(), Arc::clone(&followers.trusted_peers));
+        let operations = operations::spawn(doors, report.subscribe(), Arc::clone(&peers), Arc::clone(&admission));
         let inputs = converge::Inputs {
-            goal: followers.online.subscribe(),
-            desired: followers.desired.subscribe(),
-            pids: pids.subscribe(),
+            goal: followers.converge.subscribe(),
             services: services.clone(),
             rounds,
             changed,
             report: report.subscribe(),
             turns: rollout.clone(),
-            reports,
+            peers,
             account,
         };
-        let fenced = converge::spawn(inputs, followers.nsaddr.clone());
+        let fenced = converge::spawn(inputs, pids.subscribe(), followers.nsaddr.clone());
         let alive = {
             let (heartbeat, notify) = (Arc::clone(&heartbeat), Arc::clone(&notify));
             Box::new(move || {
@@ -346,11 +344,11 @@ impl Daemon {
 
     /// Waits until there is something to do. Returns whether the agent was told to end.
     async fn wait(&mut self, stepped: bool, (terminate, interrupt): &mut (Signal, Signal)) -> bool {
-        let is_edited = self.watched.is_new() || self.secret_watched.is_new();
         // Cancel-safe: the stream keeps a signal, and a pass starts from scratch.
         tokio::select! {
             () = self.reconciler.wait(stepped) => false,
-            () = tokio::time::sleep(STILL), if is_edited => false,
+            () = self.watched.changed() => false,
+            () = self.secret_watched.changed(), if self.synced.is_some() => false,
             () = news(&mut self.synced) => false,
             Ok(()) = self.leaves.changed() => true,
             _ = terminate.recv() => true,

@@ -6,7 +6,7 @@ mod runner;
 mod trial;
 pub mod undrain;
 
-use crate::{control::Doors, sync::RemoteReports};
+use crate::{admission::Admission, control::Doors, peers::Peers};
 use rocketmq_agent_domain::health::report::{HostReport, OperationReport};
 use std::sync::Arc;
 use tokio::sync::watch;
@@ -15,12 +15,13 @@ use tokio::sync::watch;
 pub fn spawn(
     doors: Doors,
     report: watch::Receiver<Option<Arc<HostReport>>>,
-    reports: Option<Arc<RemoteReports>>,
+    peers: Arc<Peers>,
+    admission: Arc<Admission>,
 ) -> watch::Receiver<Vec<OperationReport>> {
     let (shown, seen) = watch::channel(Vec::new());
     if let Some(handle) = doors.sync.clone() {
         tokio::spawn(trial::watch(handle.clone(), doors.audit.clone()));
-        tokio::spawn(runner::Runner::new(doors, handle, reports, shown).run(report));
+        tokio::spawn(runner::Runner::new(doors, handle, peers, admission, shown).run(report));
     }
     seen
 }

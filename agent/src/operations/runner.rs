@@ -3,6 +3,7 @@
 
 use super::{questions, undrain};
 use crate::{
+    admission::{Admission, ResyncOrder},
     config::cluster::digest,
     control::{
         Applied, Apply, Doors,
@@ -12,7 +13,7 @@ use crate::{
     host::clock,
     peers::Peers,
     rollout::{self, ByHand, Progress, Wanted},
-    sync::{Handle, RemoteReports, Voters},
+    sync::Handle,
 };
 use rocketmq_agent_domain::{
     health::{
@@ -22,26 +23,23 @@ use rocketmq_agent_domain::{
     language::Text,
     operations::{
         finding,
-        membership::Operation,
         running::{self, Running},
-        step::{Amendment, Edit, Facts, Memory, Order, Step, Verb, step},
+        step::{Amendment, Facts, Memory, Order, Step, Verb, step},
     },
     register::{
         Entry,
         document::{Change, Document},
     },
     topology::Topology,
-    vocabulary::{Cause, Timestamp},
+    vocabulary::{Cause, Timestamp, chain},
 };
 use std::{
     collections::BTreeMap,
-    net::SocketAddr,
     sync::Arc,
     time::{Duration, Instant},
 };
 use tokio::{
     sync::{mpsc, watch},
-    task::spawn_blocking,
     time::{sleep, timeout},
 };
 use tracing::info;
@@ -56,10 +54,11 @@ const APART: Duration = Duration::from_secs(3);
 pub(super) struct Runner {
     doors: Doors,
     handle: Handle,
-    peers: Peers,
+    peers: Arc<Peers>,
+    admission: Arc<Admission>,
     began: Instant,
-    /// The runner's latest document, and its topology.
-    topology: Option<(Document, Arc<Topology>)>,
+    /// The runner's latest document, and its topology once an operation has needed that.
+    latest: Option<(Document, Option<Arc<Topology>>)>,
     runs: BTreeMap<String, Run>,
     shown: watch::Sender<Vec<OperationReport>>,
 }
@@ -72,6 +71,8 @@ struct Run {
     waits: (Cause, Timestamp),
     /// The orders that the roll-out follows. It drops one that has not begun when its receiver goes.
     orders: Vec<(Order, mpsc::UnboundedReceiver<Progress>)>,
+    /// Lasts as long as the operation.
+    resync: Option<ResyncOrder>,
     /// When this host proposes the commit that is due, and why the last try failed.
     proposal: Option<(Instant, Option<Text>)>,
 }
@@ -80,11 +81,11 @@ impl Runner {
     pub fn new(
         doors: Doors,
         handle: Handle,
-        reports: Option<Arc<RemoteReports>>,
+        peers: Arc<Peers>,
+        admission: Arc<Admission>,
         shown: watch::Sender<Vec<OperationReport>>,
     ) -> Self {
-        let peers = Peers::new(doors.host.clone(), Vec::new()).trusted(reports);
-        Self { doors, handle, peers, began: Instant::now(), topology: None, runs: BTreeMap::new(), shown }
+        Self { doors, handle, peers, admission, began: Instant::now(), latest: None, runs: BTreeMap::new(), shown }
     }
 
     pub async fn run(mut self, mut reports: watch::Receiver<Option<Arc<HostReport>>>) {
@@ -111,14 +112,18 @@ impl Runner {
         }
         let drained = document.placement().drained.get(&own.host);
         let is_undrained = drained.is_some_and(|drained| undrain::has_ended(state_dir, drained));
-        if self.topology.as_ref().is_none_or(|(of, _)| of != document) && !is_undrained {
+        self.latest.take_if(|(latest, _)| latest != document);
+        if self.latest.is_none() && !is_undrained {
             // If this fails, the note still fits no later drain of another boot or reason.
             let _ = undrain::note(state_dir).remove();
         }
         let all = running::all(document, own);
         self.runs.retain(|name, run| all.iter().any(|it| it.name() == *name && run.is_of(it)));
-        let Some(topology) = self.topology(document) else { return };
-        if !all.is_empty() {
+        let (_, topology) = self.latest.get_or_insert_with(|| (document.clone(), None));
+        if topology.is_none() && !all.is_empty() {
+            *topology = document.taken_topology().map(Arc::new);
+        }
+        if let Some(topology) = topology.clone().filter(|_| !all.is_empty()) {
             let report = self.peers.cluster(own).await;
             let (now, clock) = (Timestamp::default() + self.began.elapsed(), clock::now());
             let facts = Facts { now, clock, document, topology: &topology, report: &report, is_undrained };
@@ -138,25 +143,13 @@ impl Runner {
         self.shown.send_if_modified(|before| std::mem::replace(before, shown) != *before);
     }
 
-    /// Returns the topology of a document, and follows its hosts.
-    fn topology(&mut self, document: &Document) -> Option<Arc<Topology>> {
-        if self.topology.as_ref().is_none_or(|(of, _)| of != document) {
-            let topology = document.taken_topology()?;
-            self.peers.set(
-                topology.hosts.iter().map(|it| (it.name.clone(), SocketAddr::new(it.address, it.agent_port))).collect(),
-            );
-            self.topology = Some((document.clone(), Arc::new(topology)));
-        }
-        self.topology.as_ref().map(|(_, topology)| Arc::clone(topology))
-    }
-
     fn begin(&self, operation: &Running) -> Run {
         let history = self.handle.history().unwrap_or_default();
         let history: Vec<Document> = history.iter().map(|entry| entry.document().clone()).collect();
         let (name, asked) = (operation.name(), operation.asked(&history).cloned());
         info!("the operation {name} runs");
         let waits = (finding::COMMIT.with(&[]), clock::now());
-        Run { asked, memory: Memory::default(), waits, orders: Vec::new(), proposal: None }
+        Run { asked, memory: Memory::default(), waits, orders: Vec::new(), resync: None, proposal: None }
     }
 
     /// Takes one step, and returns what the operation waits for.
@@ -196,12 +189,25 @@ impl Runner {
             if run.orders.iter().any(|(given, _)| *given == order) {
                 continue;
             }
-            let (verb, to) = match &order.verb {
-                Verb::HandOver(to) => (ByHand::HandOver, Some(to.clone())),
-                Verb::Stop => (ByHand::Stop, None),
-                Verb::Start => (ByHand::Start, None),
+            let (verb, now, to) = match order.verb.clone() {
+                Verb::HandOver(to) => (ByHand::HandOver, false, Some(to)),
+                Verb::Stop => (ByHand::Stop, true, None),
+                Verb::Start => (ByHand::Start, true, None),
+                Verb::Resync { runs, is_at_once, gives_up_from } => {
+                    // A slave that does not run may have used the order already.
+                    if runs || run.resync.is_none() {
+                        match self.admission.resync(&order.instance, gives_up_from) {
+                            Ok(resync) => run.resync = Some(resync),
+                            Err(error) => {
+                                run.memory.fail(chain(&error));
+                                return;
+                            }
+                        }
+                    }
+                    (if runs { ByHand::Restart } else { ByHand::Start }, is_at_once, None)
+                }
             };
-            let wanted = Wanted { instance: order.instance.clone(), verb, now: to.is_none(), wait: to.is_some(), to };
+            let wanted = Wanted { instance: order.instance.clone(), verb, now, wait: !now, to };
             let (progress, told) = mpsc::unbounded_channel();
             // The roll-out ends only with the agent.
             let _ = self.doors.orders.send(rollout::Order { wanted, progress }).await;
@@ -220,24 +226,15 @@ impl Runner {
         if !self.handle.has_majority().await {
             return Err(text!("{message}, but most of them do not answer", "{message}，但它们多数没有回答"));
         }
-        let mut voters = Voters::default();
-        if let Edit::Operation(Operation::Replace { lost, by, .. }) = &amendment.edit {
-            // The new host holds nothing yet, and nobody should have to wait for it.
-            voters.later.extend((lost != by && self.handle.view.borrow().source.is_none()).then(|| by.clone()));
-        }
-        let (author, amendment) = (AUTHOR.to_owned(), Some(amendment));
+        let (base_hash, author) = (Some(base.hash()), AUTHOR.to_owned());
         let apply = Apply {
-            base: Some(base.hash()),
+            base: base_hash,
             author,
             message: message.to_string(),
-            voters,
-            amendment,
+            amendment: Some(amendment),
             ..Apply::default()
         };
-        let (state_dir, handle) = (self.doors.state_dir.clone(), self.handle.clone());
-        // This may have to look up host names.
-        let next = spawn_blocking(move || changed(&state_dir, &handle, apply)).await;
-        let next = next.unwrap_or_else(|error| Err(Text::of(&error))).inspect_err(|why| {
+        let next = changed(&self.doors.state_dir, &self.handle, apply).await.inspect_err(|why| {
             // Unless another host was faster, this commit is impossible.
             if self.handle.view.borrow().held.as_ref().is_some_and(|held| held.document() == base) {
                 run.memory.fail(why.clone());

@@ -104,7 +104,7 @@ struct Asked {
 impl Asker {
     /// Asks every running instance. Also returns whether a NameServer has a master of the cluster.
     pub(super) async fn round(&mut self, desired: &Desired, pids: &Pids) -> (Services, Fact<bool>) {
-        acl::renew(&self.client, desired.acl.as_ref(), &desired.over_tls);
+        acl::renew(&self.client, desired);
         let (namesrvs, controllers) =
             join(Namesrvs::ask(&self.client, desired), Controllers::ask(&self.client, desired)).await;
         let views = &namesrvs.views;

@@ -3,8 +3,12 @@
 //! that read from the slave lack them, and so does the group after a promotion.
 
 use super::TIMEOUT;
-use crate::rocketmq::remoting::{Broker, Client, RemotingError};
-use rocketmq_agent_domain::{desired::ExpectedBroker, health::topics::is_of_users, vocabulary::InstanceName};
+use crate::rocketmq::remoting::{Broker, Client, RemotingError, RequestCode};
+use rocketmq_agent_domain::{
+    desired::ExpectedBroker,
+    health::topics::{is_group_of_users, is_of_users},
+    vocabulary::InstanceName,
+};
 use std::{
     collections::{BTreeMap, BTreeSet},
     time::{Duration, Instant},
@@ -69,10 +73,10 @@ async fn not_copied(client: &Client, expected: &ExpectedBroker) -> Result<BTreeS
 /// Returns the topics and consumer groups that users created on a broker.
 async fn known(client: &Client, address: String, expected: &ExpectedBroker) -> Result<BTreeSet<String>, RemotingError> {
     let broker = Broker::new(client, address, TIMEOUT);
-    let (topics, groups) = (broker.topics().await?, broker.subscription_groups().await?);
-    let topics =
-        topics.into_keys().filter(|topic| is_of_users(topic, &expected.cluster, [expected.group.as_str()].into_iter()));
-    Ok(topics.chain(groups.into_keys()).collect())
+    let is_users = |topic: &String| is_of_users(topic, &expected.cluster, [expected.group.as_str()].into_iter());
+    let topics = broker.names(RequestCode::GetAllTopicConfig).await?.filter(is_users);
+    let groups = broker.names(RequestCode::GetAllSubscriptionGroupConfig).await?;
+    Ok(topics.chain(groups.filter(|group| is_group_of_users(group))).collect())
 }
 
 #[cfg(test)]

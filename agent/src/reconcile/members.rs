@@ -31,7 +31,10 @@ pub(super) fn tell(
     report: &mut InstanceReport,
 ) {
     match report.role {
-        Role::Slave => (report.timeline, report.in_sync_at) = mark::of_slave(&instance.launch),
+        Role::Slave => {
+            (report.timeline, report.in_sync_at) = mark::of_slave(&instance.launch);
+            report.resynced_at = mark::resync(&instance.launch).read().ok().flatten();
+        }
         Role::Master if instance.broker.as_ref().is_some_and(|it| it.timeline.is_some()) => {
             report.timeline = mark::of_slave(&instance.launch).0;
         }

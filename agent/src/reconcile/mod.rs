@@ -10,6 +10,7 @@ mod journal;
 mod members;
 mod observe;
 mod replaced;
+mod rest;
 
 pub use adopted::with_adopted;
 pub use goal::Goal;
@@ -40,14 +41,9 @@ use rocketmq_agent_domain::{
     rollout::{self, Stop, Turns},
     vocabulary::{Cause, Fact, InstanceName, Timestamp},
 };
-use std::{collections::BTreeMap, sync::Arc, time::Duration};
-use tokio::{sync::watch, time};
+use std::{collections::BTreeMap, sync::Arc};
+use tokio::sync::watch;
 use tracing::warn;
-
-/// The longest pause between two passes, if nothing wakes the loop.
-const TICK: Duration = Duration::from_secs(5);
-/// The pause after steps were taken, before their effect is observed.
-const AFTER_STEPS: Duration = Duration::from_millis(100);
 
 /// The channels that the loop reads from and publishes to.
 pub struct Channels {
@@ -340,25 +336,6 @@ impl<S: Supervisor> Reconciler<S> {
             operations: self.channels.operations.borrow_and_update().clone(),
         };
         (report, hung)
-    }
-
-    /// Waits for a reason to start the next pass.
-    pub async fn wait(&mut self, after_steps: bool) {
-        let pause = if after_steps { AFTER_STEPS } else { TICK };
-        // All arms are cancel-safe: the next tick makes up for a notification that is lost with its future, and every
-        // pass looks at everything anyway.
-        tokio::select! {
-            () = self.supervisor.changed() => {}
-            () = self.installer.changed() => {}
-            _ = self.channels.services.changed() => {}
-            _ = self.channels.has_master.changed() => {}
-            () = self.channels.cuts.changed() => {}
-            Ok(()) = self.channels.agreement.changed() => {}
-            Ok(()) = self.channels.rollout.changed() => {}
-            Ok(()) = self.channels.fenced.changed() => {}
-            Ok(()) = self.channels.operations.changed() => {}
-            () = time::sleep(pause) => {}
-        }
     }
 }
 

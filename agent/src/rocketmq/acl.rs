@@ -4,7 +4,7 @@
 use super::remoting::{Client, Credential};
 use crate::host::files;
 use rocketmq_agent_domain::{
-    desired::tls_addresses,
+    desired::{Desired, tls_addresses},
     placement::Placement,
     rocketmq::{
         acl::{Acl, INNER, PLAIN_ACL, SECRET_KEY, is_secret_key},
@@ -13,11 +13,9 @@ use rocketmq_agent_domain::{
     topology::Topology,
 };
 use std::{
-    collections::BTreeSet,
     env,
     fs::File,
     io::{self, Read},
-    net::SocketAddr,
     os::unix::fs::MetadataExt,
     path::{Path, PathBuf},
     time::Duration,
@@ -67,12 +65,12 @@ pub fn credential(acl: &Acl) -> Result<Credential, KeyError> {
     Ok(Credential::new(acl.access_key.to_string(), key))
 }
 
-/// Makes a client talk to the brokers as the cluster file says now: signed if `[acl]` is set, and over TLS to these
-/// addresses. A client that is kept needs this before each round. If the key cannot be read, requests are not signed:
+/// Makes a client talk to the brokers as the cluster file says now: signed if `[acl]` is set, and over TLS where
+/// that is required. A client that is kept needs this before each round. If the key cannot be read, requests are not signed:
 /// the reconcile loop reports the reason.
-pub fn renew(client: &Client, acl: Option<&Acl>, over_tls: &BTreeSet<SocketAddr>) {
-    client.sign_as(acl.and_then(|acl| credential(acl).ok()));
-    client.speak_tls_to(over_tls.clone());
+pub fn renew(client: &Client, desired: &Desired) {
+    client.sign_as(desired.acl.as_ref().and_then(|acl| credential(acl).ok()));
+    client.speak_tls_to(desired.over_tls.clone());
 }
 
 /// Returns the credential from the configuration files of a broker, below its instance's folder. Processes that run as

@@ -1,7 +1,7 @@
 //! Counts the messages that wait in RocketMQ's own topics. The broker or a consumer writes each of them again later, and no
 //! fence stops that.
 
-use super::remoting::{Broker, RemotingError, RequestCode, RuntimeInfo, TOOLS_CONSUMER_GROUP};
+use super::remoting::{Broker, RemotingError, RuntimeInfo, TOOLS_CONSUMER_GROUP};
 use std::collections::BTreeMap;
 
 /// The topic of delayed messages, with one queue per level (`ScheduleMessageService`, 4.5-5.5.0).
@@ -26,7 +26,7 @@ pub fn counts(topic: &str) -> bool {
 /// The broker does not answer.
 pub async fn of(broker: &Broker) -> Result<BTreeMap<String, u64>, RemotingError> {
     let mut found = BTreeMap::from([(TIMER.to_owned(), timers(&broker.runtime_info().await?))]);
-    let delivered = broker.table(RequestCode::GetAllDelayOffset).await?;
+    let delivered = broker.delay_offsets().await?;
     for level in 1..=LEVELS {
         let offset = delivered["offsetTable"][level.to_string()].as_i64();
         *found.entry(DELAYED.to_owned()).or_default() += left(broker, DELAYED, level - 1, offset).await?;

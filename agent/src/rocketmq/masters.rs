@@ -33,12 +33,70 @@ pub enum MastersError {
     NotMade { address: String, name: String },
 }
 
-/// A master and the topics and consumer groups that people made there.
+/// Topics and consumer groups by name: what a broker has, should have, or lacks.
+#[derive(Debug, Clone, Default)]
+pub struct Metadata {
+    pub topics: BTreeMap<String, TopicConfig>,
+    pub groups: BTreeMap<String, SubscriptionGroup>,
+}
+
+impl Metadata {
+    /// Returns what a broker has.
+    ///
+    /// # Errors
+    /// It does not answer.
+    pub async fn of(broker: &Broker) -> Result<Self, RemotingError> {
+        Ok(Self { topics: broker.topics().await?, groups: broker.subscription_groups().await? })
+    }
+
+    /// Returns what any of these masters has. The first one's settings count.
+    pub fn of_any<'m>(masters: impl DoubleEndedIterator<Item = &'m Master>) -> Self {
+        masters.rev().fold(Self::default(), |mut all, Master { has, .. }| {
+            all.topics.extend(has.topics.clone());
+            all.groups.extend(has.groups.clone());
+            all
+        })
+    }
+
+    /// Returns the part that is missing on a broker.
+    #[must_use]
+    pub fn missing_in(mut self, has: &Self) -> Self {
+        self.topics.retain(|name, _| !has.topics.contains_key(name));
+        self.groups.retain(|name, _| !has.groups.contains_key(name));
+        self
+    }
+
+    pub fn is_empty(&self) -> bool {
+        self.topics.is_empty() && self.groups.is_empty()
+    }
+
+    /// Creates them on a master, and reads them back. The groups come first: a consumer that finds the topic must find
+    /// its group. What is there by now stays as it is.
+    ///
+    /// # Errors
+    /// The broker refuses one; those before it are there.
+    pub async fn create_on(&self, broker: &Broker) -> Result<(), MastersError> {
+        if self.is_empty() {
+            return Ok(());
+        }
+        let missing = self.clone().missing_in(&Self::of(broker).await?);
+        for group in missing.groups.values() {
+            broker.create_subscription_group(group).await?;
+        }
+        for topic in missing.topics.values() {
+            broker.create_topic(topic).await?;
+        }
+        let Self { topics, groups } = missing.missing_in(&Self::of(broker).await?);
+        let name = topics.into_keys().chain(groups.into_keys()).next();
+        name.map_or(Ok(()), |name| Err(MastersError::NotMade { address: broker.address().to_owned(), name }))
+    }
+}
+
+/// A master and what people made there.
 pub struct Master {
     pub group: String,
     pub broker: Broker,
-    pub topics: BTreeMap<String, TopicConfig>,
-    pub groups: BTreeMap<String, SubscriptionGroup>,
+    pub has: Metadata,
 }
 
 /// What the first NameServer that answers knows.
@@ -66,35 +124,9 @@ pub async fn masters(client: &Client, info: &ClusterInfo, cluster: &str) -> Resu
         let Some(address) = at.addresses.get(&MASTER_ID) else { continue };
         let broker = Broker::new(client, address.clone(), TIMEOUT);
         let unread = |source| MastersError::Unread { group: group.clone(), source };
-        let mut topics = broker.topics().await.map_err(unread)?;
-        topics.retain(|topic, _| is_of_users(topic, cluster, brokers.iter().copied()));
-        let groups = broker.subscription_groups().await.map_err(unread)?;
-        masters.push(Master { group: group.clone(), broker, topics, groups });
+        let mut has = Metadata::of(&broker).await.map_err(unread)?;
+        has.topics.retain(|topic, _| is_of_users(topic, cluster, brokers.iter().copied()));
+        masters.push(Master { group: group.clone(), broker, has });
     }
     Ok(masters)
-}
-
-/// Creates topics and consumer groups on a master, and reads them back. The groups come first: a consumer that finds the topic must
-/// find its group. A topic that is there by now stays as it is.
-///
-/// # Errors
-/// The broker refuses one; those before it are there.
-pub async fn create(
-    broker: &Broker,
-    topics: &[&TopicConfig],
-    groups: &[&SubscriptionGroup],
-) -> Result<(), MastersError> {
-    for group in groups {
-        broker.create_subscription_group(group).await?;
-    }
-    let now = broker.topics().await?;
-    for topic in topics.iter().filter(|topic| !now.contains_key(&topic.topic_name)) {
-        broker.create_topic(topic).await?;
-    }
-    let (now, known) = (broker.topics().await?, broker.subscription_groups().await?);
-    let lacking = topics.iter().map(|it| &it.topic_name).find(|name| !now.contains_key(*name));
-    match lacking.or_else(|| groups.iter().map(|it| &it.name).find(|name| !known.contains_key(*name))) {
-        None => Ok(()),
-        Some(name) => Err(MastersError::NotMade { address: broker.address().to_owned(), name: name.clone() }),
-    }
 }

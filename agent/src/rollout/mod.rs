@@ -21,17 +21,17 @@ use crate::{
 };
 use rocketmq_agent_domain::{
     cluster_file::choices::Restart,
-    desired::Partner,
+    desired::Desired,
     health::{
         report::{HostReport, HostView},
         turn::{Phase, Turn, Verb},
     },
-    rocketmq::{acl::Acl, online::PERMISSION},
-    rollout::{Act, Facts, Record, Seat, Stop, Turns, asks, holds, resumed, step},
-    vocabulary::{BrokerName, Cause, Fact, HostName, InstanceName, Role, Timestamp},
+    rocketmq::online::PERMISSION,
+    rollout::{Act, Facts, Record, Seat, Stop, Turns, asks, endpoints, holds, resumed, step},
+    vocabulary::{Cause, Fact, HostName, InstanceName, Role, Timestamp},
 };
 use std::{
-    collections::{BTreeMap, BTreeSet},
+    collections::BTreeMap,
     fs, io,
     net::SocketAddr,
     path::{Path, PathBuf},
@@ -51,37 +51,25 @@ const PAUSE: Duration = Duration::from_secs(1);
 const LOOK: Duration = Duration::from_secs(5);
 /// The time limit for an answer of a broker.
 const TIMEOUT: Duration = Duration::from_secs(3);
-/// The age at which an unchanged report is stale. The loop passes every 5 s.
+/// The age at which an unchanged report is stale. The loop passes at least every 15 s.
 const OLD: Duration = Duration::from_secs(30);
 
 /// What a roll-out should achieve, and with whom.
 #[derive(Debug)]
 pub struct Goal {
-    pub host: HostName,
+    pub desired: Arc<Desired>,
     /// The restart policy of the cluster file.
     pub restart: Restart,
     /// Why nothing may move, if somebody paused the roll-out.
     pub paused: Option<Cause>,
     /// All instances, in the order of the roll-out.
     pub order: Vec<Seat>,
-    /// For each instance of this host: its address, and the brokerPermission of its file.
-    pub endpoints: BTreeMap<InstanceName, (SocketAddr, String)>,
-    /// brokerClusterName.
-    pub cluster: String,
     /// Whether sends to a master wait for its slave.
     pub sync: bool,
-    /// The controllers, which can elect another master. Empty in other modes.
-    pub controllers: Vec<SocketAddr>,
-    /// Every broker of the cluster with its brokerName.
-    pub brokers: Vec<(BrokerName, Partner)>,
     /// The agents of hosts whose slaves may want a master of this host drained.
     pub borrowers: Vec<(HostName, SocketAddr)>,
     /// The agents of all hosts.
     pub agents: Vec<(HostName, SocketAddr)>,
-    /// The access control of the brokers, if it is on.
-    pub acl: Option<Acl>,
-    /// Addresses that accept TLS connections only.
-    pub over_tls: BTreeSet<SocketAddr>,
     /// The digest of the cluster file behind this goal.
     pub cluster_file: String,
     /// The digest of its placement.
@@ -112,7 +100,8 @@ pub fn spawn(
     let holds = holds(record.as_ref(), &goals.borrow().order);
     let inherited = record.as_ref().filter(|it| it.role == Role::Master && !it.is_noted).map(|it| it.instance.clone());
     let (turns, seen) = watch::channel(Turns { turns: turns.collect(), holds, inherited, ..Turns::default() });
-    let asking = |agents: &Vec<_>| Peers::new(goals.borrow().host.clone(), agents.clone()).trusted(reports.clone());
+    let asking =
+        |agents: &Vec<_>| Peers::new(goals.borrow().desired.host.clone(), agents.clone()).trusted(reports.clone());
     let (peers, slaves) = (asking(&goals.borrow().agents), asking(&goals.borrow().borrowers));
     // Accept only answers made after this agent announced its turn.
     let peers = peers.with_patience(Patience { fresh: Duration::ZERO, ..Patience::default() });
@@ -173,8 +162,9 @@ impl Task {
                 continue;
             }
             self.publish(&goal, BTreeMap::new());
-            // Both are cancel-safe.
+            // All are cancel-safe.
             tokio::select! {
+                () = time::sleep(LOOK.saturating_sub(self.looked.elapsed())), if !goal.borrowers.is_empty() => {}
                 changed = report.changed() => if changed.is_err() { return },
                 Some(order) = self.orders.0.recv() => self.orders.1.begin(order, &own),
             }
@@ -201,7 +191,7 @@ impl Task {
     }
 
     async fn step(&mut self, goal: &Goal, own: &HostReport, is_asked: bool) {
-        acl::renew(&self.client, goal.acl.as_ref(), &goal.over_tls);
+        acl::renew(&self.client, &goal.desired);
         let wish = self.orders.1.wish();
         let hosts = match (goal.restart, &self.record, &wish) {
             (Restart::Manual, None, None) if !is_asked => Vec::new(),
@@ -216,9 +206,9 @@ impl Task {
             order: &goal.order,
             own,
             hosts: &hosts,
-            endpoints: &goal.endpoints,
+            endpoints: &endpoints(&goal.desired),
             sync: goal.sync,
-            by_controllers: !goal.controllers.is_empty(),
+            by_controllers: !goal.desired.controllers.is_empty(),
             permission,
             has_backlog,
         };

@@ -7,7 +7,6 @@ use rocketmq_agent_domain::{
         turn::{Phase, Turn, Verb},
     },
     language::Text,
-    observed::ended::finding::HELD_BY_HAND,
     rollout::{Record, Stop, Turns, Wish, finding::IN_FLIGHT},
     vocabulary::{Cause, HostName, InstanceName, Role, Timestamp, cause},
 };
@@ -209,7 +208,7 @@ impl Orders {
             let name = &it.order.wanted.instance;
             let Some(seen) = own.instances.iter().find(|seen| seen.instance == *name) else { return false };
             let is_over = match it.order.wanted.verb {
-                ByHand::Stop => seen.pid.is_none() && seen.reasons.iter().any(|cause| HELD_BY_HAND.is(cause)),
+                ByHand::Stop => seen.is_held(),
                 // Do not wait for it to be ready: a failed partner may be why the gate was skipped.
                 ByHand::Restart => seen.pid.is_some() && seen.pid != it.pid && seen.answers,
                 ByHand::Start => it.reports >= 2 && seen.answers,

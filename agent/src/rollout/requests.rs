@@ -43,10 +43,11 @@ impl Task {
     pub(super) async fn hand_over(&self, goal: &Goal, record: &Record, own: &HostReport) {
         let name = &record.instance;
         let Some(report) = own.instances.iter().find(|it| it.instance == *name) else { return };
-        let member = |to| goal.brokers.iter().find(|(group, at)| group.as_str() == name.as_str() && at.host == to);
+        let member =
+            |to| goal.desired.brokers.iter().find(|(group, at)| group.as_str() == name.as_str() && at.host == to);
         let heir = self.orders.1.to().map(|to| member(to.clone()).map(|(_, at)| at.client_address.to_string()));
-        let election = Election { cluster: &goal.cluster, group: name.as_str(), master: &report.address, heir };
-        match election.hold(&self.client, &goal.controllers).await {
+        let election = Election { cluster: &goal.desired.cluster, group: name.as_str(), master: &report.address, heir };
+        match election.hold(&self.client, &goal.desired.controllers).await {
             Ok(Some(next)) => info!(instance = %name, "{name}: {} is to be its master", next.broker_address),
             Ok(None) => warn!(instance = %name, "{name}: no other member is in sync to be its master"),
             Err(error) => warn!(instance = %name, "{name}: no other master is elected: {error:#}"),

@@ -54,7 +54,7 @@ pub fn spawn(desired: watch::Receiver<Arc<Desired>>, owner: Option<Account>) {
         let client = Client::new(TIMEOUT);
         loop {
             let goal = Arc::clone(&desired.borrow());
-            acl::renew(&client, goal.acl.as_ref(), &goal.over_tls);
+            acl::renew(&client, &goal);
             for instance in &goal.instances {
                 if let Err(error) = exported::export(&client, instance).await {
                     // A broker that does not run has nothing new.
@@ -93,12 +93,17 @@ pub fn keep(launch: &Launch, account: Option<Account>, now: Timestamp, is_asked:
         let path = from.join(name);
         let Some((file, written)) = open(&path, account)? else { continue };
         let copies = copies(launch, name)?;
-        if let Some((at, copy)) = copies.last()
-            && (*at >= written
+        if let Some((at, copy)) = copies.last() {
+            let is_early = !is_asked && now < *at + EVERY;
+            // Earlier checks have compared an older file.
+            let is_compared = is_early && written + 3 * LOOK < now;
+            if *at >= written
+                || is_compared
                 || lost_tables::has_lost(launch, (name, table), copy, (&file, written))?
-                || !is_asked && now < *at + EVERY)
-        {
-            continue;
+                || is_early
+            {
+                continue;
+            }
         }
         if !folder.exists() {
             files::make_directory(&folder, 0o750, None)?;

@@ -8,7 +8,8 @@ use crate::{
         untrusted,
     },
     rocketmq::{
-        remoting::{self, SubscriptionGroup, TopicConfig},
+        masters::Metadata,
+        remoting,
         tables::{self, LONGEST},
     },
 };
@@ -20,7 +21,7 @@ use rocketmq_agent_domain::{
 };
 use serde::{Deserialize, Serialize};
 use std::{
-    collections::{BTreeMap, BTreeSet},
+    collections::BTreeSet,
     fs::{self, File},
     io,
     path::{Path, PathBuf},
@@ -35,20 +36,19 @@ const FILES: [&str; 3] = [TOPICS, GROUPS, OFFSETS];
 /// What people have made on a broker.
 #[derive(Debug, Default)]
 pub struct Tables {
-    pub topics: BTreeMap<String, TopicConfig>,
-    pub groups: BTreeMap<String, SubscriptionGroup>,
+    pub metadata: Metadata,
     pub offsets: Offsets,
 }
 
 impl Tables {
     pub fn is_empty(&self) -> bool {
-        self.topics.is_empty() && self.groups.is_empty() && self.offsets.is_empty()
+        self.metadata.is_empty() && self.offsets.is_empty()
     }
 
     /// Keeps what has such a name in a file.
     fn retain(&mut self, is_wanted: impl Fn(&str, &str) -> bool) {
-        self.topics.retain(|name, _| is_wanted(TOPICS, name));
-        self.groups.retain(|name, _| is_wanted(GROUPS, name));
+        self.metadata.topics.retain(|name, _| is_wanted(TOPICS, name));
+        self.metadata.groups.retain(|name, _| is_wanted(GROUPS, name));
         self.offsets.retain(|name, _| is_wanted(OFFSETS, name));
     }
 }
@@ -170,8 +170,8 @@ fn tables(launch: &Launch, is_of_time: impl Fn(Timestamp) -> bool) -> Result<Tab
         let failed = files::failed(files::Doing::Read, &copy);
         let text = untrusted::read(&copy, LONGEST).map_err(&failed)?;
         let read = match name {
-            TOPICS => remoting::topics_of(&text).map(|topics| found.topics = topics),
-            GROUPS => remoting::groups_of(&text).map(|groups| found.groups = groups),
+            TOPICS => remoting::topics_of(&text).map(|topics| found.metadata.topics = topics),
+            GROUPS => remoting::groups_of(&text).map(|groups| found.metadata.groups = groups),
             _ => remoting::offsets_of(&text).map(|offsets| found.offsets = offsets),
         };
         read.map_err(|error| failed(error.into()))?;
@@ -225,7 +225,7 @@ mod tests {
         assert_eq!(look(&["a", "b", "c", "TOOLS_CONSUMER"], 1000), None);
         let told = "it lost 3 topics, consumer groups and offsets at once (1001): @a, @b, @c";
         assert_eq!(look(&["TOOLS_CONSUMER"], 1001).as_deref(), Some(told));
-        assert_eq!(gone(&launch).unwrap().offsets["T@b"], BTreeMap::from([(0, 1000)]));
+        assert_eq!(gone(&launch).unwrap().offsets["T@b"], [(0, 1000)].into());
     }
 
     #[test]
@@ -244,7 +244,7 @@ mod tests {
         let told = "it lost 3 topics, consumer groups and offsets at once (1001): B, D, E";
         assert_eq!(look(&["A"], 1001).as_deref(), Some(told));
         assert_eq!(look(&["A"], 9000).as_deref(), Some(told), "no copy of it pushes the good one out");
-        assert_eq!(gone(&launch).unwrap().topics.into_keys().collect::<Vec<_>>(), ["B", "D", "E"]);
+        assert_eq!(gone(&launch).unwrap().metadata.topics.into_keys().collect::<Vec<_>>(), ["B", "D", "E"]);
         assert_eq!(look(&all, 9001), None);
         assert!(look(&["A"], 9002).is_some());
         accept(&launch).unwrap();

@@ -1,6 +1,6 @@
 //! The agent's note about a store: which broker it belongs to, and which timeline of the group.
 
-use super::{branches, state::StoreError};
+use super::{branches, notes::Note, state::StoreError};
 use crate::host::{clock, files};
 use rocketmq_agent_domain::{
     desired::{
@@ -81,6 +81,11 @@ pub fn may_lack_messages(launch: &Launch) -> Result<(), StoreError> {
 pub fn of_slave(launch: &Launch) -> (Option<u64>, Option<Timestamp>) {
     let mark = read(launch).ok().flatten();
     mark.map_or((None, None), |mark| (Some(mark.timeline), mark.in_sync_at))
+}
+
+/// Returns the note of when a slave last set its store aside.
+pub fn resync(launch: &Launch) -> Note<Timestamp> {
+    Note::new(&launch.directory, "resynced")
 }
 
 fn new(identity: &StoreIdentity, timeline: u64) -> StoreMark {

@@ -59,7 +59,7 @@ pub fn spawn(desired: watch::Receiver<Arc<Desired>>) {
         let client = Client::new(TIMEOUT);
         loop {
             let goal = Arc::clone(&desired.borrow());
-            acl::renew(&client, goal.acl.as_ref(), &goal.over_tls);
+            acl::renew(&client, &goal);
             for slave in goal.instances.iter().filter(|it| it.launch.role == Role::Slave) {
                 if let Err(error) = keep(&client, slave).await {
                     // Other parts of the agent report an unreachable master.
@@ -91,12 +91,17 @@ pub(super) async fn fetch(
     tables: impl Iterator<Item = &'static Table>,
 ) -> anyhow::Result<()> {
     for table in tables {
-        let text = serde_json::to_vec(&broker.table(table.request).await?)?;
-        for missing in folder.parent().into_iter().chain([folder]).filter(|it| !it.exists()) {
-            files::make_directory(missing, 0o750, None)?;
+        let (text, path) = (broker.table(table.request).await?, folder.join(table.file));
+        let kept = files::read(&path)?.unwrap_or_default();
+        if kept == text {
+            continue;
         }
-        let path = folder.join(table.file);
-        if files::read(&path)?.as_deref() != Some(&text) {
+        let text = remoting::quote_integer_keys(&text);
+        if *kept != *text {
+            serde_json::from_slice::<serde::de::IgnoredAny>(&text)?;
+            for missing in folder.parent().into_iter().chain([folder]).filter(|it| !it.exists()) {
+                files::make_directory(missing, 0o750, None)?;
+            }
             files::write_file(&path, &text, MODE, None)?;
         }
     }

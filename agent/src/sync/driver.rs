@@ -167,6 +167,11 @@ impl Driver {
                     }
                     self.publish();
                 }
+                Some(Command::GiveWay { entry, answer }) => {
+                    let effects = self.register.as_mut().and_then(|register| register.give_way(entry));
+                    self.perform(effects.unwrap_or_default(), None).await;
+                    drop(answer);
+                }
                 None => self.tick().await,
             }
         }

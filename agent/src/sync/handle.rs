@@ -35,6 +35,7 @@ pub(super) enum Command {
     Receive { from: HostName, message: Message, answer: Option<oneshot::Sender<Vec<Message>>> },
     Propose { document: Document, answer: oneshot::Sender<Ended> },
     Offer(Option<Document>),
+    GiveWay { entry: Entry, answer: oneshot::Sender<()> },
 }
 
 #[derive(Debug)]
@@ -104,6 +105,15 @@ impl Handle {
             return gone();
         }
         answered.await.unwrap_or_else(|_| gone())
+    }
+
+    /// Takes the entry of the side that a person has chosen. Returns whether this host holds it now.
+    pub async fn give_way(&self, entry: Entry) -> bool {
+        let ((answer, answered), mark) = (oneshot::channel(), entry.mark());
+        // The view tells what became of it.
+        let _ = self.commands.send(Command::GiveWay { entry, answer }).await;
+        let _ = answered.await;
+        self.view.borrow().held.as_ref().is_some_and(|held| held.mark() == mark)
     }
 
     /// Sets the document that this host's own file would become as the first generation.

@@ -173,12 +173,8 @@ impl Logs {
     }
 
     async fn end_of_broker(&self, member: &Instance) -> Option<u64> {
-        let (acl, over_tls) = {
-            let desired = self.desired.borrow();
-            (desired.acl.clone(), desired.over_tls.clone())
-        };
         let client = Client::new(OWN_BROKER);
-        acl::renew(&client, acl.as_ref(), &over_tls);
+        acl::renew(&client, &self.desired.borrow());
         let broker = Broker::new(&client, member.address.to_string(), OWN_BROKER);
         let end = broker.runtime_info().await.ok()?.commit_log_max_offset?;
         u64::try_from(end).ok()

@@ -35,6 +35,9 @@ pub struct Voters {
     /// New hosts that do not vote until somebody orders it.
     #[serde(default)]
     pub later: BTreeSet<HostName>,
+    /// The epoch of the hosts in `without`, if they have made an override too. The change gets a later one.
+    #[serde(default)]
+    pub rival_epoch: Option<u64>,
 }
 
 #[derive(Debug, thiserror::Error)]
@@ -145,7 +148,7 @@ pub fn document(
     };
     Ok(match voters.without.is_empty() {
         true => document.next(content, change)?,
-        false => document.next_without(voters.without.clone(), None, content, change)?,
+        false => document.next_without(voters.without.clone(), voters.rival_epoch, content, change)?,
     })
 }
 

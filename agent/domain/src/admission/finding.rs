@@ -119,6 +119,11 @@ findings! {
         "start the agents on both hosts; the slave then copies all messages again"
         => "它的 commit log 到 {slave} 为止，主节点的从 {master} 开始：RocketMQ 永远不会复制中间的部分",
         "启动两台主机上的 agent：它随后会重新复制全部消息";
+    RESYNC_WOULD_LOSE: "resync-would-lose",
+        "its store is not set aside: its master lacks {size} of its messages, and nobody has given them up",
+        "run `rocketmq-agent resync {instance}` again to see what it gives up now"
+        => "它的存储没有放到一边：它的主节点缺少它的 {size} 消息，而没有人放弃这些消息",
+        "再次运行 `rocketmq-agent resync {instance}`，看看现在会放弃什么";
     NO_ROOM_FOR_RESYNC: "no-room-for-resync",
         "it must copy all messages of its master again, which needs {needed}, but its disk has only {free} free",
         "free space on its disk, for example by deleting set-aside-* in its store folder"

@@ -137,8 +137,11 @@ fn of_host(host: &HostReport, own: Option<&HostReport>, points: &mut Vec<Point>)
     if let Some(own) = own
         && let Some(difference) = host.difference(own)
     {
-        // The general fix for this kind of problem applies.
-        let found = Cause { fix: Line::default(), ..difference.with(&[("host", &host.host), ("own", &own.host)]) };
+        let mut found = difference.with(&[("host", &host.host), ("own", &own.host)]);
+        if difference != health::finding::CONFLICTING_OVERRIDES {
+            // The general fix for this kind of problem applies.
+            found.fix = Line::default();
+        }
         points.push(Point::new(Weight::Wrong, Some(&host.host), None, &found, None));
     }
     for blocked in &host.blocked {

@@ -6,13 +6,14 @@ use crate::{
     desired::Instance,
     language::Text,
     messages::Finding,
+    observed::ended::finding::HELD_BY_HAND,
     plan::Blocked,
     register::{document::Change, protocol::Protocol},
     topology::Mode,
     vocabulary::{Boot, Cause, HostName, InstanceName, Line, Role, Timestamp, Version},
 };
 use serde::{Deserialize, Serialize};
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
@@ -91,6 +92,9 @@ pub struct InstanceReport {
     /// since its host lost power.
     #[serde(default)]
     pub in_sync_at: Option<Timestamp>,
+    /// When a slave last set its store aside to copy all messages again.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub resynced_at: Option<Timestamp>,
     /// For a master or slave: the timeline of its group that its store belongs to. Unknown in the report of an older agent.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub timeline: Option<u64>,
@@ -142,6 +146,7 @@ impl InstanceReport {
             no_history_before: None,
             missing_history: None,
             in_sync_at: None,
+            resynced_at: None,
             timeline: None,
             sync_lowered: None,
             fences: Fences::new(),
@@ -165,6 +170,11 @@ impl InstanceReport {
     /// Returns when a slave last had all messages of its group; `None` if its store belongs to an earlier timeline.
     pub fn in_sync_in(&self, timeline: u64) -> Option<Timestamp> {
         self.in_sync_at.filter(|_| self.timeline.is_none_or(|own| own == timeline))
+    }
+
+    /// Returns whether a person or an operation has stopped it.
+    pub fn is_held(&self) -> bool {
+        self.pid.is_none() && self.reasons.iter().any(|cause| HELD_BY_HAND.is(cause))
     }
 
     pub fn is_ready(&self) -> bool {
@@ -195,6 +205,9 @@ pub struct ConfigReport {
     pub refused: BTreeMap<String, u64>,
     /// The number of hosts that vote on the cluster file; `None` if they do not decide on it together.
     pub voters: Option<u64>,
+    /// Their names.
+    #[serde(skip_serializing_if = "BTreeSet::is_empty")]
+    pub config_hosts: BTreeSet<HostName>,
     /// This host is one of them, and votes now.
     pub votes: bool,
     /// Which documents its agent can read. An agent before protocol 4 tells that by the next three fields only.
@@ -285,6 +298,10 @@ pub struct HostReport {
 impl HostReport {
     /// Returns why two hosts cannot work together: they have different cluster files or placements.
     pub(crate) fn difference(&self, other: &Self) -> Option<Finding> {
+        let (ours, theirs) = (&self.config.config_hosts, &other.config.config_hosts);
+        if !ours.is_empty() && !theirs.is_empty() && ours.is_disjoint(theirs) {
+            return Some(finding::CONFLICTING_OVERRIDES);
+        }
         if self.cluster_file != other.cluster_file {
             return Some(finding::OTHER_FILE);
         }

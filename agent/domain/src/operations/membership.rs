@@ -14,6 +14,7 @@ use crate::{
     vocabulary::{Address, BrokerName, HostName},
 };
 use serde::{Deserialize, Serialize};
+use std::collections::BTreeMap;
 
 /// A change of who has which place in the cluster.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
@@ -62,6 +63,8 @@ pub enum Operation {
     Recommission { group: BrokerName },
     /// A group leaves the cluster file. Its brokers have stopped.
     RemoveGroup { group: BrokerName },
+    /// This side of a partition prevails over one with these timelines.
+    Overrule { timelines: BTreeMap<BrokerName, Timeline> },
 }
 
 /// Why an operation is not possible.
@@ -121,6 +124,7 @@ impl Operation {
                 let text = without_group(text, group, placement.groups());
                 Ok((text.ok_or_else(|| OperationError::ByHand(group.clone()))?, placement))
             }
+            Self::Overrule { timelines } => Ok((text.to_owned(), placement.overrule(timelines))),
             Self::Undrain { host } => Ok((text.to_owned(), placement.undrain(host)?)),
             Self::Promote { group, to, is_lost } => {
                 let next = placement.promote(group, to.as_ref(), *is_lost)?;

@@ -14,6 +14,7 @@ pub mod phases;
 pub mod precedence;
 pub mod progress;
 pub mod removal;
+mod resync;
 mod retirement;
 pub mod running;
 pub mod step;

@@ -4,7 +4,6 @@
 use super::{
     drain, finding,
     membership::Operation,
-    phases::is_held,
     step::{Edit, Facts, Memory, Order, Pause, Progress, Verb, in_turn, not_ready},
 };
 use crate::{
@@ -76,8 +75,9 @@ fn leave(aim: &Aim, host: &HostName, facts: &Facts<'_>, memory: &mut Memory) -> 
 fn fence(next: &Move, host: &HostName, facts: &Facts<'_>, memory: &mut Memory) -> Result<(), Pause> {
     let (placement, master) = (facts.document.placement(), facts.instance(next.0.as_str(), host)?);
     let turn = master.rollout.as_ref().filter(|turn| turn.verb == turn::Verb::HandOver);
-    // Clients cannot leave the only master.
-    if placement.groups() == 1 || turn.is_some_and(|turn| turn.phase == Phase::Drained) {
+    // Clients cannot leave the only master that takes sends.
+    let is_only = placement.group_names().into_iter().all(|it| *it == next.0 || placement.retiring.contains_key(it));
+    if is_only || turn.is_some_and(|turn| turn.phase == Phase::Drained) {
         return Ok(());
     }
     if placement.drained.contains_key(host) {
@@ -128,7 +128,7 @@ pub(super) fn first_sends(group: &BrokerName, facts: &Facts<'_>) -> Cause {
         master.role == Role::Master && master.answers
             || master.failures > 0 && master.pid.is_none()
             || waits
-            || is_held(master)
+            || master.is_held()
     };
     let why = facts.report.instance(group.as_str(), host).filter(is_news).and_then(|master| master.reasons.first());
     finding::NEW_MASTER.telling(why, &[("group", Some(group)), ("host", Some(host))])

@@ -6,7 +6,6 @@ use super::{
 };
 use crate::{
     health::{report::InstanceReport, turn::Phase},
-    observed::ended::finding::HELD_BY_HAND,
     placement::Placement,
     rollout::{self, Seat},
     vocabulary::{Boot, BrokerName, HostName, Role},
@@ -33,11 +32,6 @@ pub fn of(placement: &Placement, group: Option<&BrokerName>, verb: &Verb) -> Vec
         phases.reverse();
     }
     phases
-}
-
-/// Returns whether a person or an operation has stopped an instance.
-pub(super) fn is_held(instance: &InstanceReport) -> bool {
-    instance.pid.is_none() && instance.reasons.iter().any(|cause| HELD_BY_HAND.is(cause))
 }
 
 pub(super) fn stop(boots: &BTreeMap<HostName, Boot>, facts: &Facts<'_>, memory: &mut Memory) -> Progress {
@@ -76,7 +70,7 @@ fn in_turn(group: Option<&BrokerName>, verb: &Verb, facts: &Facts<'_>) -> Result
         let known =
             phase.iter().filter_map(|it| Some((&it.host, facts.report.instance(it.instance.as_str(), &it.host)?)));
         let late: Vec<_> =
-            known.filter(|(_, it)| if *verb == Verb::Stop { !is_held(it) } else { !it.answers }).collect();
+            known.filter(|(_, it)| if *verb == Verb::Stop { !it.is_held() } else { !it.answers }).collect();
         let Some((host, first)) = late.first() else { continue };
         let cause = match verb {
             Verb::Stop => {

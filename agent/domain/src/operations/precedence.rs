@@ -10,7 +10,7 @@ use crate::{
     language::Text,
     register::document::{
         Document, Trial,
-        intent::{Aim, Intent, Outcome, Upgrade},
+        intent::{Aim, Intent, Outcome},
     },
     vocabulary::Line,
 };
@@ -18,7 +18,7 @@ use crate::{
 impl Operation {
     /// Returns whether it goes on without a lost master or host.
     pub fn is_emergency(&self) -> bool {
-        matches!(self, Self::Promote { is_lost: true, .. } | Self::Replace { .. })
+        matches!(self, Self::Promote { is_lost: true, .. } | Self::Replace { .. } | Self::Overrule { .. })
     }
 }
 
@@ -75,8 +75,7 @@ pub fn intents_after(document: &Document, edit: &Edit) -> Vec<Intent> {
         }
         // The upgrade sees to the restarts of its rollback too.
         (Edit::File(text, _), Aim::Upgrade(upgrade)) if *text == upgrade.before => {
-            let failure = upgrade.failure.clone().or(Some("a person rolled it back".to_owned()));
-            Some(Intent { aim: Aim::Upgrade(Upgrade { failure, ..upgrade.clone() }), ..intent.clone() })
+            Some(Intent { aim: upgrade.going_back("a person rolled it back"), ..intent.clone() })
         }
         (Edit::File(text, _), Aim::Upgrade(_)) if text != document.text() => None,
         _ => Some(intent.clone()),
@@ -95,7 +94,10 @@ pub struct OnTrial;
 /// The edit must wait for the trial's end.
 pub fn trial_after(document: &Document, edit: &Edit) -> Result<Option<Trial>, OnTrial> {
     match edit {
-        Edit::Confirm | Edit::Operation(Operation::Promote { .. } | Operation::Replace { .. }) => Ok(None),
+        Edit::Confirm
+        | Edit::Operation(Operation::Promote { .. } | Operation::Replace { .. } | Operation::Overrule { .. }) => {
+            Ok(None)
+        }
         Edit::Nothing | Edit::Operation(Operation::Undrain { .. } | Operation::Recommission { .. }) => {
             Ok(document.trial())
         }

@@ -2,7 +2,9 @@
 //! Out: what to wait for, to order, to ask or to commit. Every agent takes the same step; the register makes one commit
 //! of theirs. An agent that restarts forgets its [`Memory`], which only makes it wait longer.
 
-use super::{drain, finding, membership::Operation, moves, phases, precedence, retirement, running::Running, upgrade};
+use super::{
+    drain, finding, membership::Operation, moves, phases, precedence, resync, retirement, running::Running, upgrade,
+};
 use crate::{
     health::{cluster::ClusterReport, quiescence::Puts, report::InstanceReport, turn::Phase},
     language::Text,
@@ -60,6 +62,12 @@ pub enum Verb {
     HandOver(HostName),
     Stop,
     Start,
+    /// Restart or start a slave with the order of a [`crate::register::document::intent::Resync`].
+    Resync {
+        runs: bool,
+        is_at_once: bool,
+        gives_up_from: Option<u64>,
+    },
 }
 
 /// What only the brokers can tell. The answer is what was found, in words, or nothing.
@@ -206,10 +214,12 @@ fn of_intent(intent: &Intent, facts: &Facts<'_>, memory: &mut Memory) -> Progres
         }
         Aim::Stop(boots) => phases::stop(boots, facts, memory),
         Aim::Start(group) => phases::start(group.as_ref(), facts),
+        Aim::Resync(it) if !it.waits => resync::step(it, facts),
         // These take as long as consumers and restarts do. They have limits and ways out of their own.
         Aim::RemoveGroup { group, leave_unread, is_read } => {
             return retirement::step(group, *leave_unread, *is_read, facts, memory);
         }
+        Aim::Resync(it) => return resync::step(it, facts),
         Aim::Upgrade(it) => return upgrade::step(it, facts, memory),
     };
     match (memory.lasts("runs", true, PATIENCE, facts.now), progress) {

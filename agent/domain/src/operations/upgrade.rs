@@ -3,7 +3,6 @@
 
 use super::{
     finding,
-    phases::is_held,
     step::{Edit, Facts, Memory, Pause, Progress, Question, given_up, in_turn, not_ready},
 };
 use crate::{
@@ -169,8 +168,7 @@ pub(super) fn step(upgrade: &Upgrade, facts: &Facts<'_>, memory: &mut Memory) ->
                 "{why}；新版本保留：{obstacle}"
             )));
         }
-        let back = Aim::Upgrade(Upgrade { failure: Some(why.to_string()), ..upgrade.clone() });
-        return Err(Pause::commit(Edit::File(upgrade.before.clone(), None), &back));
+        return Err(Pause::commit(Edit::File(upgrade.before.clone(), None), &upgrade.going_back(&why.to_string())));
     }
     match (stages.get(at + 1), document.trial()) {
         (None, _) => Ok(Edit::Confirm),
@@ -190,13 +188,13 @@ fn observe(upgrade: &Upgrade, stage: &Stage, facts: &Facts<'_>, memory: &mut Mem
     if let Some(why) = not_installed.or_else(|| crash_loop(report, &text!("the new release", "新版本"))) {
         return Ok(Some(why));
     }
-    let version = format!("V{}", upgrade.release.version.to_string().replace('.', "_"));
+    let version = upgrade.release.version.as_reported();
     let mut brokers = report.instances().filter(|(_, it)| stage.scope.reports(it));
     let old = brokers.find(|(_, it)| it.version.as_deref() != Some(version.as_str()));
     let old = old.map(|(host, it)| finding::RESTART_PENDING.with(&[("instance", &it.instance), ("host", host)]));
     let obstacle = unsettled(report).or(old);
-    let is_stopped = report.instances().all(|(_, it)| it.role != Role::Master || is_held(it))
-        && report.instances().any(|(_, it)| is_held(it));
+    let is_stopped = report.instances().all(|(_, it)| it.role != Role::Master || it.is_held())
+        && report.instances().any(|(_, it)| it.is_held());
     let is_watched = report.silent().next().is_none() && !is_stopped;
     let counts = is_watched && facts.document.paused().is_none();
     let was_well = obstacle.is_none() || memory.has("well");

@@ -27,11 +27,17 @@ pub struct Timeline {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub lost: Option<HostName>,
     /// The former master's host, in a group with several slaves. In a group of two it is the other member's.
+    /// If it is `from`, the master has stayed and overrules one that the other side of a partition had promoted.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub former: Option<HostName>,
 }
 
 impl Timeline {
+    /// Returns whether the master has stayed, so that nobody has given up any message of the other branch.
+    pub fn overrules(&self) -> bool {
+        self.former.as_ref() == Some(&self.from)
+    }
+
     /// Returns whether a member of the group may have messages that the promoted one needs before it starts.
     pub fn may_have_more(&self, member: &HostName) -> bool {
         match (&self.former, &self.lost) {
@@ -123,6 +129,19 @@ impl Placement {
         Ok(next)
     }
 
+    /// Raises the timelines above the promotions that another side has made, and keeps the masters. The stores of that
+    /// side then follow them as former masters do.
+    pub fn overrule(&self, theirs: &BTreeMap<BrokerName, Timeline>) -> Self {
+        let mut next = self.clone();
+        for (group, other) in theirs.iter().filter(|(group, other)| self.timelines.get(*group) != Some(other)) {
+            if let Some(master) = self.master(group).filter(|_| other.number >= self.timeline(group)) {
+                let (from, former) = (master.clone(), Some(master.clone()));
+                next.timelines.insert(group.clone(), Timeline { number: other.number + 1, from, lost: None, former });
+            }
+        }
+        next
+    }
+
     /// Gives all seats of a lost host to another host, or to the same host with empty disks. Its masters' groups
     /// continue from their slaves, so the new host starts with slaves only. `heirs` names the slaves, where a group has
     /// several.
@@ -191,6 +210,17 @@ mod tests {
         let back = promoted.promote(&name("broker-b"), Some(&name("vm2")), true).unwrap();
         assert_eq!(seats(&back), seats(&first));
         assert_eq!(back.timelines[&name("broker-b")].lost, Some(name("vm1")));
+    }
+
+    #[test]
+    fn an_overruled_promotion_leaves_the_masters_on_a_later_timeline() {
+        let first = place(&cluster("2m-2s-sync", &["vm1", "vm2"]), None).unwrap();
+        let [ours, theirs] = ["broker-b", "broker-a"].map(|group| first.promote(&name(group), None, true).unwrap());
+        let next = ours.overrule(&theirs.timelines);
+        assert_eq!(seats(&next), seats(&ours));
+        assert_eq!(["broker-a", "broker-b"].map(|group| next.timeline(&name(group))), [3, 2]);
+        assert!(!next.timelines[&name("broker-a")].may_have_more(&name("vm2")));
+        assert_eq!(next.overrule(&theirs.timelines), next);
     }
 
     #[test]

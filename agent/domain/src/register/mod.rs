@@ -116,6 +116,18 @@ impl Register {
         out
     }
 
+    /// Sets the held entry aside for one that conflicts with it by an override, because a person has chosen that side.
+    /// Its epoch must be the later one, so that the ledger finds it first. `None` for any other entry.
+    pub fn give_way(&mut self, entry: Entry) -> Option<Vec<Effect>> {
+        let held = self.held.clone().filter(|held| held.mark().epoch < entry.mark().epoch)?;
+        (compare_entries(Some(&held), &entry) == Judgement::Conflict(Fork::Overrides)).then(|| {
+            let mut out = vec![Effect::SetAside(held)];
+            self.conflicts.clear();
+            self.take(entry, &mut out);
+            out
+        })
+    }
+
     /// Handles a tick. `random` is any random number; it spreads the attempts of several hosts.
     pub fn tick(&mut self, random: u64) -> Vec<Effect> {
         let mut out = Vec::new();

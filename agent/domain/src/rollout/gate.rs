@@ -96,7 +96,7 @@ pub fn obstacle(verb: Verb, facts: &Facts<'_>, at: usize, phase: Phase) -> Optio
         return Some(paused.clone());
     }
     let is_lost = instance_of(own, me).is_some_and(is_lost);
-    if !is_lost && let Some(cause) = only_one(verb, me, order) {
+    if !is_lost && let Some(cause) = only_one(verb, me, facts) {
         return Some(cause);
     }
     // Check all hosts first: without a common cluster file there is no common order.
@@ -155,8 +155,8 @@ pub(super) fn is_lost(instance: &InstanceReport) -> bool {
 }
 
 /// Returns a cause if no other instance could serve meanwhile.
-fn only_one(verb: Verb, me: &Seat, order: &[Seat]) -> Option<Cause> {
-    if order.iter().filter(|seat| seat.role == me.role).count() > 1 {
+fn only_one(verb: Verb, me: &Seat, facts: &Facts<'_>) -> Option<Cause> {
+    if facts.order.iter().any(|seat| seat != me && seat.role == me.role && !facts.is_retiring(&seat.instance)) {
         return None;
     }
     match (me.role, verb) {

@@ -18,7 +18,6 @@ use crate::{
         report::{HostReport, HostView, InstanceReport, State},
         turn::{Phase, Turn, Verb},
     },
-    observed::ended,
     vocabulary::{HostName, InstanceName, Role, Timestamp},
 };
 use std::time::Duration;
@@ -31,11 +30,11 @@ const PATIENCE: Duration = Duration::from_secs(30);
 /// Returns whether a slave's turn starts with a drain of its master: sends wait for the slave, and another group can
 /// take them.
 pub(super) fn is_wanted(facts: &Facts<'_>) -> bool {
-    facts.sync && has_several_groups(facts.order)
+    facts.sync && has_several_groups(facts.order.iter().filter(|seat| !facts.is_retiring(&seat.instance)))
 }
 
-pub(super) fn has_several_groups(order: &[Seat]) -> bool {
-    let mut groups = order.iter().filter(|seat| seat.role.is_broker()).map(|seat| &seat.instance);
+pub(super) fn has_several_groups<'o>(order: impl Iterator<Item = &'o Seat>) -> bool {
+    let mut groups = order.filter(|seat| seat.role.is_broker()).map(|seat| &seat.instance);
     let first = groups.next();
     groups.any(|group| Some(group) != first)
 }
@@ -155,9 +154,7 @@ fn state(seat: &Seat, facts: &Facts<'_>) -> Slave {
     match phase(instance) {
         Some(Phase::MasterDrains) if host_obstacle(facts.own, view).is_some() => Slave::Rests,
         Some(phase) if phase.is_in_flight() => Slave::Moves(phase),
-        _ if instance.pid.is_none() && instance.reasons.iter().any(|it| ended::finding::HELD_BY_HAND.is(it)) => {
-            Slave::Stays
-        }
+        _ if instance.is_held() => Slave::Stays,
         _ => Slave::Rests,
     }
 }

@@ -94,7 +94,7 @@ pub fn holds(record: Option<&Record>, order: &[Seat]) -> BTreeMap<InstanceName, 
         match record.phase {
             Phase::Draining | Phase::Drained => Some(Hold::Throughout),
             // Without another group it was not drained.
-            Phase::HandingOver => lend::has_several_groups(order).then_some(Hold::Throughout),
+            Phase::HandingOver => lend::has_several_groups(order.iter()).then_some(Hold::Throughout),
             Phase::Stopping if !is_elected => Some(Hold::Throughout),
             Phase::Starting if !is_elected => Some(Hold::UntilAble),
             _ => None,

@@ -4,6 +4,7 @@ use super::{Seat, Wish};
 use crate::{
     cluster_file::choices::Restart,
     health::{
+        fence::Fence,
         quiescence::Puts,
         report::{HostReport, HostView, InstanceReport},
         turn::{Phase, Turn, Verb},
@@ -99,6 +100,12 @@ pub struct StepResult {
 pub(super) type Next = (Option<Record>, Act, Option<Cause>);
 
 impl Facts<'_> {
+    /// Returns whether a group leaves the cluster, so that it takes no clients from another one.
+    pub(super) fn is_retiring(&self, group: &InstanceName) -> bool {
+        let mut all = self.hosts.iter().filter_map(|view| view.report.as_ref()).flat_map(|host| &host.instances);
+        all.any(|it| it.instance == *group && it.fences.contains(&Fence::Retiring))
+    }
+
     /// Returns the position of this host's instance in the order.
     pub(super) fn seat(&self, name: &InstanceName) -> Option<usize> {
         self.order.iter().position(|it| it.host == self.own.host && it.instance == *name)

@@ -152,6 +152,11 @@ impl Version {
     pub fn is_5(self) -> bool {
         self.major >= 5
     }
+
+    /// Returns the release as a broker reports it, such as `V5_5_1`.
+    pub fn as_reported(self) -> String {
+        format!("V{}_{}_{}", self.major, self.minor, self.patch)
+    }
 }
 
 impl FromStr for Version {

@@ -187,6 +187,7 @@ impl World {
                 unit.stop(now);
             }
             Verb::Start => unit.is_held = false,
+            Verb::Resync { .. } => self.violate(format!("nobody asked for a resync of {}", order.instance)),
         }
     }
 

@@ -8,7 +8,10 @@ use crate::{
 use rocketmq_agent_domain::{
     admission::{Grounds, branch::Branches, rewind::Rewind},
     desired::Instance,
-    health::fence::{self, Fences},
+    health::{
+        fence::{self, Fences},
+        permission::Taken,
+    },
     placement::timeline::FIRST,
     rocketmq::flush::Flush,
     vocabulary::{Cause, Role, Timestamp, Version},
@@ -39,6 +42,8 @@ pub struct Store {
     /// It was promoted, and has taken no sends since.
     pub is_promoted: bool,
     pub branches: Branches,
+    /// The note that the agent fences it.
+    pub taken: Option<Taken>,
     pub rewind: Option<Rewind>,
     /// Why the other member is known to have more.
     pub lacks: Option<Cause>,

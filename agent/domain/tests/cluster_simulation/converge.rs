@@ -1,5 +1,5 @@
-//! What an agent does to a running broker, and reports of it. Fences, sync policy, durability, cut-off, rewind and
-//! readiness are the product's decisions. The glue is a model of `converge` and `reconcile/members.rs`.
+//! What an agent does to a running broker, and reports of it. The product decides: `runtime::plan`, the rewind and every
+//! judgement in a report. The glue is a model of `converge/broker.rs` and `reconcile/members.rs`.
 
 use crate::{
     broker::MESSAGE,
@@ -11,33 +11,27 @@ use rocketmq_agent_domain::{
     desired::Instance,
     health::{
         self,
-        cut_off::CutOff,
-        durability::{self, Running, Shared, Slaves, Step},
+        durability::Step,
         facts::{BrokerFacts, ServiceFacts},
-        fence::{self, Fence, Fences, Shown},
+        fence::{self, Fences, Shown},
         finding::{PROMOTED_ALONE, SLAVE_AHEAD},
-        report::InstanceReport,
-        sync_policy::{self, Slave, Track},
+        permission::READ_ONLY,
+        report::{HostReport, InstanceReport},
+        sync_policy,
     },
+    rocketmq::online::FENCED,
     rollout,
-    vocabulary::{Fact, Role, Size},
+    runtime::{self, Action, Fencing, Memory},
+    vocabulary::{Fact, HostName, Role, Size},
 };
-use std::time::Duration;
-
-/// The time that load balancers get to leave a drained host.
-const BALANCERS_FIRST: Duration = Duration::from_secs(10);
+use std::collections::BTreeMap;
 
 /// What an agent remembers about one process.
 #[derive(Clone, Default)]
 pub struct Gate {
     pid: u32,
-    answered_at: Option<Duration>,
-    drained_at: Option<Duration>,
-    process: fence::Process,
-    shown: Shown,
-    cut_off: CutOff,
-    slaves: Track,
-    shared: Shared,
+    memory: Memory,
+    fencing: Fencing,
 }
 
 impl World {
@@ -46,18 +40,25 @@ impl World {
         let name = instance.launch.instance.as_str();
         let (facts, unit) = (self.probe(at, instance), &self.hosts[at].units[name]);
         let (pid, role) = unit.process.as_ref().map_or((0, None), |it| (it.pid, Some(it.role)));
-        let new = Gate { pid, shown: Shown { fences: unit.file.clone(), ..Shown::default() }, ..Gate::default() };
+        let new = Gate { pid, ..Gate::default() };
         let mut gate = self.hosts[at].agent.gates.remove(name).filter(|gate| gate.pid == pid).unwrap_or(new);
-        if let Some(ServiceFacts::Broker(facts)) = facts.as_ref().filter(|_| role == Some(instance.launch.role)) {
-            match instance.launch.role {
-                Role::Master => self.converge_master(at, instance, facts, &mut gate),
-                _ => self.resend(at, instance),
+        match facts.as_ref().filter(|_| role == Some(instance.launch.role)) {
+            Some(ServiceFacts::Broker(facts)) if role == Some(Role::Master) => {
+                self.converge_master(at, instance, facts, &mut gate);
+                self.rewind(at, name);
+                self.compare_running(at, instance);
             }
+            Some(ServiceFacts::Broker(_)) => self.resend(at, instance),
+            _ => gate.memory.observe_silence(|| self.hosts[at].units[name].file.clone()),
         }
-        let file = self.fences(at, instance, gate.process.for_file());
-        let mut shown = if facts.is_some() { gate.shown.clone() } else { Shown::default() };
+        let file: Fences = fence::reasons(instance, self.fences(at, instance), gate.fencing.process.for_file());
+        let mut shown = if facts.is_some() { gate.fencing.shown.clone() } else { Shown::default() };
         shown.fences.extend(&file);
-        self.unit_mut(at, name).file = file;
+        let unit = self.unit_mut(at, name);
+        if !file.is_empty() {
+            unit.store.taken.get_or_insert_default();
+        }
+        unit.file = file;
         self.hosts[at].agent.gates.insert(name.to_owned(), gate);
         self.judge(at, instance, facts.as_ref(), &shown)
     }
@@ -91,90 +92,78 @@ impl World {
         report
     }
 
-    fn fences(&self, at: usize, instance: &Instance, process: fence::Process) -> Fences {
+    fn fences(&self, at: usize, instance: &Instance) -> fence::Facts {
         let (name, host) = (&instance.launch.instance, &self.hosts[at]);
         let store = &host.units[name.as_str()].store;
-        let facts = fence::Facts {
+        fence::Facts {
             hold: rollout::holds(host.agent.record.as_ref(), &host.applied.order).get(name).copied(),
             is_host_drained: host.drained().is_some(),
             is_promoted: store.is_promoted || store.promoted_at.is_some_and(|it| self.clock(at) < it + fence::SETTLES),
             is_unverified: store.rewind.as_ref().is_some_and(|order| order.is_fence()),
             ..fence::Facts::default()
+        }
+    }
+
+    fn converge_master(&mut self, at: usize, instance: &Instance, broker: &BrokerFacts, gate: &mut Gate) {
+        let (name, expected, host) =
+            (instance.launch.instance.as_str(), instance.broker.as_ref().unwrap(), &self.hosts[at]);
+        let (store, voters) = (&host.units[name].store, host.applied.document().config_hosts());
+        let asks = runtime::needs_hosts(expected, broker, voters.len());
+        let (hosts, note) = (if asks { self.answers(at) } else { BTreeMap::new() }, store.taken.clone());
+        let facts = runtime::Facts {
+            now: self.now,
+            instance,
+            expected,
+            pid: gate.pid,
+            broker,
+            config: broker.config.known().unwrap(),
+            fences: self.fences(at, instance),
+            note: note.as_ref(),
+            has_forked: instance.launch.partners.iter().any(|host| store.branches.open_for(host).next().is_some()),
+            hosts: &hosts,
+            is_in_minority: asks && sync_policy::may_be_cut_off(&host.name, voters, &hosts),
         };
-        fence::reasons(instance, facts, process)
-    }
-
-    fn converge_master(&mut self, at: usize, instance: &Instance, facts: &BrokerFacts, gate: &mut Gate) {
-        let (name, expected, now) = (instance.launch.instance.as_str(), instance.broker.as_ref().unwrap(), self.now);
-        let is_in_minority = self.is_in_minority(at);
-        let is_cut_off = gate.cut_off.look(now, expected, facts, is_in_minority);
-        gate.process = fence::Process::of(expected, facts, now - *gate.answered_at.get_or_insert(now), is_cut_off);
-        let wanted = self.fences(at, instance, gate.process);
-        gate.drained_at = wanted.contains(&Fence::HostDrain).then(|| gate.drained_at.unwrap_or(now));
-        let waits = wanted.len() == 1 && gate.drained_at.is_some_and(|since| now < since + BALANCERS_FIRST);
-        let unit = self.unit_mut(at, name);
-        unit.store.is_promoted &= wanted.contains(&Fence::Promoted);
-        let process = unit.process.as_mut().unwrap();
-        let (is_lifting, was) = (wanted.is_empty() && process.is_read_only, process.is_read_only);
-        let still_refuses = process.refuses && !fence::refuses(&wanted);
-        gate.shown.fences.retain(|fence| is_lifting || still_refuses && fence.refuses());
-        gate.shown.fences.extend(&wanted);
-        gate.shown.is_lifting = is_lifting;
-        (process.refuses, process.is_read_only) =
-            (fence::refuses(&wanted), if waits { was } else { !wanted.is_empty() });
-        if process.is_read_only != was {
-            self.note(at, format_args!("{name} has the fences {wanted:?}"));
-            wanted.iter().for_each(|fence| self.count(&format!("fence {fence:?}")));
+        if let Some(fencing) = gate.memory.observe(&facts) {
+            gate.fencing = fencing;
         }
-        self.set_replicas(at, instance, facts, gate, is_in_minority);
-        self.rewind(at, name);
-        self.compare_running(at, instance);
-    }
-
-    fn is_in_minority(&self, at: usize) -> bool {
-        let (own, voters) = (&self.hosts[at].name, self.hosts[at].applied.document().config_hosts());
-        if voters.iter().all(|voter| self.hears(at, index(voter))) {
-            return false;
-        }
-        let heard = self.hosts.iter().filter(|host| self.hears(at, index(&host.name)));
-        let heard = heard.filter_map(|host| Some((host.name.clone(), Fact::Known(host.report.as_deref()?.clone()))));
-        sync_policy::may_be_cut_off(own, voters, &heard.collect())
-    }
-
-    /// Sends one request a step, so that clients see the state between two of them.
-    fn set_replicas(
-        &mut self,
-        at: usize,
-        instance: &Instance,
-        facts: &BrokerFacts,
-        gate: &mut Gate,
-        is_in_minority: bool,
-    ) {
-        let (name, expected, now) = (&instance.launch.instance, instance.broker.as_ref().unwrap(), self.now);
-        let (running, store) =
-            (Running::of(facts.config.known().unwrap()).unwrap(), &self.hosts[at].units[name.as_str()].store);
-        let states = expected.partners.iter().zip(&facts.pairs).map(|(partner, pair)| {
-            let other = index(&partner.host);
-            let report = self.hosts[other].report.as_deref().filter(|_| self.hears(at, other));
-            match sync_policy::slave_of(facts, pair, name, report) {
-                Slave::Away(_) if is_in_minority => Slave::Unknown,
-                _ if partner.is_drained && !is_in_minority => Slave::Leaves,
-                slave => slave,
+        for action in runtime::plan(&facts, &gate.memory, facts.config) {
+            gate.memory.begin(&action, self.now);
+            self.perform(at, name, &action, &gate.fencing.shown.fences);
+            // Clients see the state between two requests.
+            if matches!(action, Action::Replicate(_)) {
+                break;
             }
-        });
-        let wanted = gate.slaves.look(now, &states.collect::<Vec<_>>(), expected.in_sync as u32, running.waits_for);
-        let has_forked = instance.launch.partners.iter().any(|host| store.branches.open_for(host).next().is_some());
-        let slaves = Slaves::of(facts, has_forked);
-        gate.shared.look(now, running, slaves, store.end());
-        let Some(step) = durability::next(running, wanted, slaves, gate.shared.lasts(now)) else { return };
-        let process = self.unit_mut(at, name.as_str()).process.as_mut().unwrap();
-        match step {
-            Step::Flush(flush) => process.flush = flush,
-            Step::WaitFor(count) => process.waits_for = count,
         }
-        gate.shared = Shared::default();
-        self.note(at, format_args!("{name} takes {step:?}"));
-        self.count(&format!("{step:?}"));
+    }
+
+    fn answers(&self, at: usize) -> BTreeMap<HostName, Fact<HostReport>> {
+        let heard = self.hosts.iter().filter(|host| self.hears(at, index(&host.name)));
+        heard.filter_map(|host| Some((host.name.clone(), Fact::Known(host.report.as_deref()?.clone())))).collect()
+    }
+
+    fn perform(&mut self, at: usize, name: &str, action: &Action, fences: &Fences) {
+        let unit = self.unit_mut(at, name);
+        let process = unit.process.as_mut().unwrap();
+        match action {
+            Action::NoteFence(note) => unit.store.taken = Some(note.clone()),
+            Action::ReleaseFence if unit.file.is_empty() => unit.store.taken = None,
+            Action::EndPromotion => unit.store.is_promoted = false,
+            Action::SetFence { refusal, permission } => {
+                process.refuses = refusal.map_or(process.refuses, |value| value == FENCED);
+                process.is_read_only = permission.as_ref().map_or(process.is_read_only, |value| value == READ_ONLY);
+                self.note(at, format_args!("{name} takes {action:?} for {fences:?}"));
+                fences.iter().for_each(|fence| self.count(&format!("fence {fence:?}")));
+            }
+            Action::Replicate(step) => {
+                match *step {
+                    Step::Flush(flush) => process.flush = flush,
+                    Step::WaitFor(count) => process.waits_for = count,
+                }
+                self.note(at, format_args!("{name} takes {step:?}"));
+                self.count(&format!("{step:?}"));
+            }
+            _ => {}
+        }
     }
 
     /// Carries out the order to move the consumer back. The broker tells the consumer at once.

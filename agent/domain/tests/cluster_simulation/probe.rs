@@ -9,13 +9,14 @@ use rocketmq_agent_domain::{
     desired::{ExpectedBroker, Instance, Partner, send_fence},
     health::{
         facts::{BrokerFacts, HaConnection, PairFacts, PartnerFacts, Runtime, ServiceFacts},
+        permission::READ_ONLY,
         quiescence::PUTS,
     },
     language::Text,
     observed::{ended::finding::HELD_BY_HAND, process::ProcessState},
     rocketmq::{
         flush::{self, Flush},
-        online::{FENCED, IN_SYNC_REPLICAS},
+        online::{FENCED, IN_SYNC_REPLICAS, PERMISSION},
     },
     vocabulary::{Fact, InstanceName, Role, Timestamp},
 };
@@ -52,6 +53,7 @@ fn config(expected: &ExpectedBroker, process: &Process) -> BTreeMap<String, Stri
         ("brokerRole", if process.role == Role::Master { "SYNC_MASTER" } else { "SLAVE" }),
         (flush::KEY, process.flush.name()),
         (flush::MARKER, Flush::Sync.name()),
+        (PERMISSION, if process.is_read_only { READ_ONLY } else { "6" }),
         (send_fence::KEY.name(), if process.refuses { FENCED } else { "0" }),
     ];
     config.extend(online.map(|(key, value)| (key.to_owned(), value.to_owned())));
@@ -70,7 +72,7 @@ impl World {
             return Some(ServiceFacts::Namesrv(Fact::Known(BTreeSet::new()), None));
         };
         let runtime = Runtime {
-            version: format!("V{}", process.version.to_string().replace('.', "_")),
+            version: process.version.as_reported(),
             min_offset: Some(0),
             max_offset: unit.store.log.len() as u64 * MESSAGE,
             figures: [(PUTS.to_owned(), f64::from(process.puts))].into(),

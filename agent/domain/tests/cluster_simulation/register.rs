@@ -122,6 +122,7 @@ pub fn kind(aim: &Aim) -> &'static str {
         Aim::Upgrade(upgrade) if upgrade.failure.is_some() => "rollback of an upgrade",
         Aim::Upgrade(upgrade) if upgrade.canary.is_some() => "canary upgrade",
         Aim::Upgrade(_) => "upgrade",
+        Aim::Resync(_) => "resync",
         Aim::Stop(_) => "stop",
         Aim::Start(_) => "start",
     }

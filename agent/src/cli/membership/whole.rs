@@ -3,7 +3,7 @@
 use super::Destroy;
 use crate::{
     cli::{
-        apply::{all_speak, author},
+        apply::author,
         exit_code,
         language::say,
         operation::{Committed, Planned},
@@ -22,7 +22,7 @@ use rocketmq_agent_domain::{
         phases,
         step::{Edit, Verb},
     },
-    register::{document::intent::Aim, protocol::Protocol},
+    register::document::intent::Aim,
     rollout::Seat,
     vocabulary::HostName,
 };
@@ -68,7 +68,7 @@ impl Committed {
         }
         // A power cut does not wait for another operation, but a start must not work against a stop.
         let is_free = self.is_free().is_ok() || self.running("stop").is_some();
-        if self.silent.is_empty() && is_free && all_speak(&self.hosts, Protocol::INTENTS).is_ok() {
+        if is_free && self.shares_intents() {
             return self.submit(aim, Edit::Nothing, &how).await;
         }
         if let Some(code) = how.ends_here()? {

@@ -145,6 +145,11 @@ impl Committed {
         }
     }
 
+    /// Returns whether all hosts can take part in an intent.
+    pub fn shares_intents(&self) -> bool {
+        self.silent.is_empty() && all_speak(&self.hosts, Protocol::INTENTS).is_ok()
+    }
+
     /// Returns the cluster that an edited file would make.
     pub fn edited(&self, text: String) -> anyhow::Result<Cluster> {
         proposal::cluster(&self.held, Path::new("cluster.toml"), text).map_err(unwrapped)
@@ -159,7 +164,7 @@ impl Committed {
     pub async fn submit(mut self, aim: Aim, edit: Edit, how: &Planned) -> anyhow::Result<ExitCode> {
         self.is_free()?;
         all_speak(&self.hosts, Protocol::INTENTS)?;
-        if self.document().trial().is_some() && !matches!(aim, Aim::Stop(_) | Aim::Start(_)) {
+        if self.document().trial().is_some() && !matches!(aim, Aim::Stop(_) | Aim::Start(_) | Aim::Resync(_)) {
             bail!(text!(
                 "nothing was changed: the last change is not confirmed yet. Run `rocketmq-agent confirm` or `rollback` first",
                 "什么也没有改变：上一次更改还没有确认。请先运行 `rocketmq-agent confirm` 或 `rollback`"
@@ -197,18 +202,16 @@ impl Committed {
     pub async fn commit(&mut self, operation: Operation, lost: Option<&HostName>, message: &str) -> anyhow::Result<()> {
         let is_needed = |lost: &&HostName| !self.has_majority() && self.document().config_hosts().contains(*lost);
         let without = lost.filter(is_needed).into_iter().cloned().collect();
-        let later = match &operation {
-            // The new host holds nothing yet, and nobody should have to wait for it.
-            Operation::Replace { lost, by, .. } if by != lost => BTreeSet::from([by.clone()]),
-            _ => BTreeSet::new(),
-        };
-        let (operation, voters) = (Some(operation), Voters { without, later, ..self.voters()? });
+        let (operation, voters) = (Some(operation), Voters { without, ..self.voters()? });
         self.send(Apply { operation, voters, message: message.to_owned(), ..Apply::default() }, lost).await
     }
 
     /// Commits a change of the document that was shown, and waits until the hosts that answer work from it.
     pub async fn send(&mut self, apply: Apply, lost: Option<&HostName>) -> anyhow::Result<()> {
-        let absent = &apply.voters.later | &lost.into_iter().cloned().collect();
+        let mut absent: BTreeSet<HostName> = lost.into_iter().cloned().collect();
+        if let Some(Operation::Replace { by, .. }) = &apply.operation {
+            absent.insert(by.clone());
+        }
         apply::send(&self.client, &Apply { base: Some(self.held.mark().hash), author: author(), ..apply }, &absent)
             .await?;
         self.held = newest(&self.client).await?;

@@ -98,7 +98,7 @@ impl Committed {
     }
 
     /// Follows an intent that an earlier command has submitted.
-    pub async fn follow(self, intent: Intent, how: &Planned) -> anyhow::Result<ExitCode> {
+    pub async fn follow(&self, intent: Intent, how: &Planned) -> anyhow::Result<ExitCode> {
         match Self::joins(&intent.aim.name(), how)? {
             Some(code) => Ok(code),
             None => self.until_ended(intent).await,

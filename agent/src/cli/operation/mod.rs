@@ -144,8 +144,8 @@ impl Committed {
             effect = match downgrade::obstacles(&document, &topology).await.first() {
                 Some(obstacle) => text!("the new release stays: {obstacle}", "新版本保留：{obstacle}"),
                 None => {
-                    let back = Aim::Upgrade(Upgrade { failure: Some(why.to_string()), ..upgrade.clone() });
-                    let intents = precedence::with(&document, &name, |it| it.aim = back);
+                    let intents =
+                        precedence::with(&document, &name, |it| it.aim = upgrade.going_back(&why.to_string()));
                     amendment = Amendment { edit: Edit::File(before.clone(), None), intents, ..amendment };
                     text!("all hosts roll back to the previous release", "恢复之前的版本")
                 }

@@ -2,18 +2,20 @@
 //! fewer, and creates users on all its brokers. It never deletes anything.
 
 use super::TIMEOUT;
-use crate::rocketmq::{
-    masters::{self, MastersError},
-    remoting::{Broker, Client, RemotingError, SubscriptionGroup, TopicConfig},
-    users::MissingUsers,
+use crate::{
+    converge::Jvm,
+    rocketmq::{
+        masters::{MastersError, Metadata},
+        remoting::{Broker, RemotingError, SubscriptionGroup, TopicConfig},
+        users::MissingUsers,
+    },
 };
 use rocketmq_agent_domain::{
     cluster_file::choices::MessageType,
-    desired::Desired,
-    health::report::HostReport,
+    desired::Instance,
     language::Text,
     topology::{Declared, DeclaredTopic},
-    vocabulary::{InstanceName, Role},
+    vocabulary::Role,
 };
 use std::{
     collections::BTreeMap,
@@ -25,40 +27,37 @@ use tracing::{info, warn};
 const RARELY: Duration = Duration::from_secs(600);
 const SOON: Duration = Duration::from_secs(30);
 
-/// The last look at each broker: its process id, what the file had then, and the time of the next look.
-pub(super) type Looks = BTreeMap<InstanceName, (u32, Declared, Instant)>;
-
-pub(super) async fn converge(client: &Client, goal: &Desired, report: &HostReport, looks: &mut Looks) {
+/// `last` holds what the file had at the last comparison, and the time of the next one.
+pub(super) async fn converge(
+    jvm: &Jvm,
+    declared: &Declared,
+    instance: &Instance,
+    last: &mut Option<(Declared, Instant)>,
+) {
     // With a topic come sends. They would time out until a slave replicates, so wait until the master is ready.
-    for it in report.instances.iter().filter(|it| it.role.is_broker() && it.is_ready() && !goal.declared.is_empty()) {
-        let name = &it.instance;
-        let Some((instance, pid)) = goal.instance(name).zip(it.pid) else { continue };
-        if looks
-            .get(name)
-            .is_some_and(|(of, what, again)| *of == pid && *what == goal.declared && Instant::now() < *again)
-        {
-            continue;
-        }
-        let broker = Broker::new(client, instance.address.to_string(), TIMEOUT);
-        let pause = match complete(&broker, it.role, &goal.declared).await {
-            Ok(made) => {
-                made.in_words().iter().for_each(|made| info!(instance = %name, "{name} {made}, as in cluster.toml"));
-                RARELY
-            }
-            Err(error) => {
-                warn!(instance = %name, "{name} lacks something of cluster.toml: {:#}", anyhow::Error::from(error));
-                SOON
-            }
-        };
-        looks.insert(name.clone(), (pid, goal.declared.clone(), Instant::now() + pause));
+    let is_ready = |role| jvm.is_reported(|it| it.role == role && it.is_ready());
+    let Some(role) = [Role::Master, Role::Slave].into_iter().find(|role| is_ready(*role)) else { return };
+    if declared.is_empty() || last.as_ref().is_some_and(|(then, again)| then == declared && Instant::now() < *again) {
+        return;
     }
+    let name = &jvm.name;
+    let pause = match complete(&jvm.broker(instance, TIMEOUT), role, declared).await {
+        Ok(made) => {
+            made.in_words().iter().for_each(|made| info!(instance = %name, "{name} {made}, as in cluster.toml"));
+            RARELY
+        }
+        Err(error) => {
+            warn!(instance = %name, "{name} lacks something of cluster.toml: {:#}", anyhow::Error::from(error));
+            SOON
+        }
+    };
+    *last = Some((declared.clone(), Instant::now() + pause));
 }
 
 /// What a broker lacks of the file.
 #[derive(Default)]
 pub struct Missing {
-    topics: Vec<TopicConfig>,
-    groups: Vec<SubscriptionGroup>,
+    new: Metadata,
     /// Topics that have too few queues, as they should be.
     short: Vec<TopicConfig>,
     users: MissingUsers,
@@ -74,47 +73,39 @@ impl Missing {
         if role != Role::Master || declared.topics.is_empty() && declared.groups.is_empty() {
             return Ok(Self { users, ..Self::default() });
         }
-        let (has, knows) = (broker.topics().await?, broker.subscription_groups().await?);
-        let topics = declared.topics.iter().filter(|it| !has.contains_key(it.name.as_str())).map(config);
-        let groups = declared.groups.iter().filter(|it| !knows.contains_key(it.name.as_str()));
-        let groups = groups.map(|it| SubscriptionGroup::new(it.name.as_str()).with_retries(it.retries));
+        let has = Metadata::of(broker).await?;
+        let topics = declared.topics.iter().map(|it| (it.name.to_string(), config(it))).collect();
+        let groups = declared.groups.iter().map(|it| SubscriptionGroup::new(it.name.as_str()).with_retries(it.retries));
+        let new = Metadata { topics, groups: groups.map(|it| (it.name.clone(), it)).collect() }.missing_in(&has);
         let short = declared.topics.iter().filter_map(|topic| {
-            let now = has.get(topic.name.as_str())?;
+            let now = has.topics.get(topic.name.as_str())?;
             let (read, write) = (now.read_queue_nums.max(topic.queues), now.write_queue_nums.max(topic.queues));
             // The broker keeps the attributes, and refuses a change of the message type.
             let attributes = BTreeMap::new();
             let more = TopicConfig { read_queue_nums: read, write_queue_nums: write, attributes, ..now.clone() };
             ((read, write) != (now.read_queue_nums, now.write_queue_nums)).then_some(more)
         });
-        Ok(Self { topics: topics.collect(), groups: groups.collect(), short: short.collect(), users })
+        Ok(Self { new, short: short.collect(), users })
     }
 
     /// Says what the broker gets, a line each.
     pub fn in_words(&self) -> Vec<Text> {
-        let topics = self.topics.iter().map(|it| text!("gets topic {}", "会有主题 {}", it.topic_name));
-        let groups = self.groups.iter().map(|it| text!("gets consumer group {}", "会有消费组 {}", it.name));
+        let topics = self.new.topics.keys().map(|name| text!("gets topic {name}", "会有主题 {name}"));
+        let groups = self.new.groups.keys().map(|name| text!("gets consumer group {name}", "会有消费组 {name}"));
         let short = self.short.iter().map(|it| {
             text!("gets {1} queues for topic {0}", "主题 {0} 会有 {1} 个队列", it.topic_name, it.write_queue_nums)
         });
         topics.chain(groups).chain(short).chain(self.users.in_words()).collect()
     }
-
-    async fn create(&self, broker: &Broker) -> Result<(), MastersError> {
-        self.users.create(broker).await?;
-        let (topics, groups): (Vec<_>, Vec<_>) = (self.topics.iter().collect(), self.groups.iter().collect());
-        if !topics.is_empty() || !groups.is_empty() {
-            masters::create(broker, &topics, &groups).await?;
-        }
-        for topic in &self.short {
-            broker.create_topic(topic).await?;
-        }
-        Ok(())
-    }
 }
 
 async fn complete(broker: &Broker, role: Role, declared: &Declared) -> Result<Missing, MastersError> {
     let mut missing = Missing::of(broker, role, declared).await?;
-    missing.create(broker).await?;
+    missing.users.create(broker).await?;
+    missing.new.create_on(broker).await?;
+    for topic in &missing.short {
+        broker.create_topic(topic).await?;
+    }
     match missing.users.without_key.pop() {
         None => Ok(missing),
         Some(error) => Err(error.into()),

@@ -6,23 +6,23 @@
 
 use super::TIMEOUT;
 use crate::{
+    converge::Jvm,
     host::files::{self, FileError},
-    probe::Changed,
     rocketmq::{
-        masters::{self, Master, MastersError},
-        remoting::{Broker, Client, SubscriptionGroup, TopicConfig},
+        masters::{self, MastersError, Metadata},
+        remoting::{Broker, Client},
         users::MissingUsers,
     },
     store::mark,
 };
 use rocketmq_agent_domain::{
     desired::{Desired, ExpectedBroker, Instance, launch::Launch},
-    health::{drained::could_serve, report::HostReport, topics::is_group_of_users},
+    health::drained::could_serve,
     placement::MASTER_ID,
     rocketmq::acl::{Acl, Generation},
     vocabulary::{BrokerName, Role},
 };
-use std::{collections::BTreeMap, fs, path::PathBuf};
+use std::{fs, path::PathBuf};
 use tracing::{debug, info};
 
 /// Notes that a broker starts on a store for the first time. The note stays until the broker has what others have.
@@ -53,30 +53,23 @@ fn path(launch: &Launch) -> PathBuf {
     launch.directory.join("new-master")
 }
 
-pub(super) async fn converge(client: &Client, goal: &Desired, report: &HostReport, changed: &Changed) {
-    for (instance, broker) in new(goal) {
-        let name = &instance.launch.instance;
-        // With a topic come sends. They would time out until a slave replicates.
-        if !report.instances.iter().any(|it| it.instance == *name && could_serve(it)) {
-            continue;
-        }
-        match equip(client, goal, instance, broker).await {
-            // If that fails, the next round finds that nothing is missing.
-            Ok(true) => drop(fs::remove_file(path(&instance.launch)).inspect(|()| changed.notify_one())),
-            Ok(false) => {}
-            Err(error) => debug!(instance = %name, "{name} has no topics yet: {:#}", anyhow::Error::from(error)),
-        }
+pub(super) async fn converge(jvm: &Jvm, desired: &Desired, instance: &Instance) {
+    let (name, note) = (&jvm.name, path(&instance.launch));
+    // With a topic come sends. They would time out until a slave replicates.
+    let Some(broker) = instance.broker.as_ref().filter(|_| note.exists() && jvm.is_reported(could_serve)) else {
+        return;
+    };
+    match complete(&jvm.client, desired, instance, broker).await {
+        // If that fails, the next round finds that nothing is missing.
+        Ok(true) => drop(fs::remove_file(note).inspect(|()| jvm.inputs.changed.notify_one())),
+        Ok(false) => {}
+        Err(error) => debug!(instance = %name, "{name} has no topics yet: {:#}", anyhow::Error::from(error)),
     }
-}
-
-fn new(desired: &Desired) -> impl Iterator<Item = (&Instance, &ExpectedBroker)> {
-    let brokers = desired.instances.iter().filter_map(|it| Some((it, it.broker.as_ref()?)));
-    brokers.filter(|(it, _)| path(&it.launch).exists())
 }
 
 /// Whether the broker's group has all that it should. It waits for the masters of all groups that count: one that is away might be the only one
 /// without a topic.
-async fn equip(
+async fn complete(
     client: &Client,
     desired: &Desired,
     instance: &Instance,
@@ -105,30 +98,14 @@ async fn equip(
     let masters = masters::masters(client, &info, &desired.cluster).await?;
     let (own, others): (Vec<_>, Vec<_>) = masters.iter().partition(|master| master.group == broker.group.as_str());
     let Some(own) = own.first() else { return Ok(false) };
-    let (topics, groups) = (common_topics(own, &others), groups(own, &others));
-    if topics.is_empty() && groups.is_empty() {
-        return Ok(true);
+    let mut missing = Metadata::of_any(others.iter().copied()).missing_in(&own.has);
+    // Which master has a topic that not all have is for people to say.
+    missing.topics.retain(|name, _| others.iter().all(|other| other.has.topics.contains_key(name)));
+    if missing.is_empty() || own.broker.address() != broker.client_address.to_string() {
+        return Ok(missing.is_empty());
     }
-    if own.broker.address() == broker.client_address.to_string() {
-        masters::create(&own.broker, &topics, &groups).await?;
-        let (topics, groups) = (topics.len(), groups.len());
-        info!(group = %own.group, "{}: created {topics} topics and {groups} consumer groups, as on the other masters", own.group);
-        return Ok(true);
-    }
-    Ok(false)
-}
-
-/// The topics that every other master has and this one lacks. Which master has another topic is for people to say.
-fn common_topics<'m>(own: &Master, others: &[&'m Master]) -> Vec<&'m TopicConfig> {
-    let Some((first, more)) = others.split_first() else { return Vec::new() };
-    let everywhere = |name: &String| more.iter().all(|other| other.topics.contains_key(name));
-    let lacking = first.topics.iter().filter(|(name, _)| !own.topics.contains_key(*name) && everywhere(name));
-    lacking.map(|(_, topic)| topic).collect()
-}
-
-/// The consumer groups that any other master has and this one lacks.
-fn groups<'m>(own: &Master, others: &[&'m Master]) -> Vec<&'m SubscriptionGroup> {
-    let all: BTreeMap<_, _> = others.iter().flat_map(|other| &other.groups).collect();
-    let lacking = all.into_iter().filter(|(name, _)| is_group_of_users(name) && !own.groups.contains_key(*name));
-    lacking.map(|(_, group)| group).collect()
+    missing.create_on(&own.broker).await?;
+    let (topics, groups) = (missing.topics.len(), missing.groups.len());
+    info!(group = %own.group, "{}: created {topics} topics and {groups} consumer groups, as on the other masters", own.group);
+    Ok(true)
 }

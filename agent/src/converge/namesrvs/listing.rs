@@ -2,7 +2,7 @@
 //! ordered topics. Brokers take up to two minutes to notice a new NameServer. Nothing in RocketMQ copies ordered topics,
 //! so this task does. It asks nothing while all NameServers are known to be complete.
 
-use crate::converge::online::Goal;
+use crate::converge::{Goal, TIMEOUT};
 use crate::rocketmq::{
     acl,
     remoting::{Client, NameServer, RemotingError},
@@ -19,52 +19,49 @@ use tokio::{sync::watch, time::timeout};
 use tracing::{debug, info};
 
 const EVERY: Duration = Duration::from_secs(2);
-const TIMEOUT: Duration = Duration::from_secs(3);
 
-/// Starts the task. It publishes to `listed` in the form of `namesrvAddr`.
-pub fn spawn(mut goals: watch::Receiver<Arc<Goal>>, listed: watch::Sender<Arc<str>>) {
+/// Publishes to `listed` in the form of `namesrvAddr`.
+pub async fn run(mut goals: watch::Receiver<Arc<Goal>>, listed: watch::Sender<Arc<str>>) {
     let mut listing = Listing::new(&goals.borrow().desired.namesrvs);
-    tokio::spawn(async move {
-        let client = Client::new(TIMEOUT);
-        loop {
-            let goal = Arc::clone(&goals.borrow_and_update());
-            let all = &goal.desired.namesrvs;
-            listing.follow(all);
-            if !listing.is_settled() {
-                look(&client, &goal, &mut listing).await;
-            }
-            let shown = all.iter().zip(&goal.public_namesrvs).filter(|(address, _)| listing.has(address));
-            listed.send_replace(address_list(&shown.map(|(_, public)| *public).collect::<Vec<_>>()).into());
-            let pause = if listing.is_settled() { Duration::MAX } else { EVERY };
-            if let Ok(Err(_)) = timeout(pause, goals.changed()).await {
-                return;
-            }
+    let client = Client::new(TIMEOUT);
+    loop {
+        let goal = Arc::clone(&goals.borrow_and_update());
+        let all = &goal.desired.namesrvs;
+        listing.follow(all);
+        if !listing.is_settled() {
+            look(&client, &goal, &mut listing).await;
         }
-    });
+        let shown = all.iter().zip(&goal.public_namesrvs).filter(|(address, _)| listing.has(address));
+        listed.send_replace(address_list(&shown.map(|(_, public)| *public).collect::<Vec<_>>()).into());
+        let pause = if listing.is_settled() { Duration::MAX } else { EVERY };
+        if let Ok(Err(_)) = timeout(pause, goals.changed()).await {
+            return;
+        }
+    }
 }
 
 /// What one NameServer has.
-struct Seen {
+struct NamesrvState {
     address: SocketAddr,
     /// The groups of this cluster that have a master; in a cluster of NameServers alone, those of any cluster.
     masters: BTreeSet<String>,
     order_topics: Option<BTreeMap<String, String>>,
 }
 
-async fn ask(client: &Client, goal: &Goal, address: SocketAddr) -> Result<Seen, RemotingError> {
+async fn ask(client: &Client, goal: &Goal, address: SocketAddr) -> Result<NamesrvState, RemotingError> {
     let (namesrv, brokers) = (NameServer::new(client, address.to_string(), TIMEOUT), &goal.desired.brokers);
     let mut groups = namesrv.cluster_info().await?.groups;
     let is_ours = |name: &str| brokers.is_empty() || brokers.iter().any(|(group, _)| group.as_str() == name);
     groups.retain(|name, group| is_ours(name) && group.addresses.contains_key(&MASTER_ID));
-    Ok(Seen { address, masters: groups.into_keys().collect(), order_topics: namesrv.order_topics().await? })
+    Ok(NamesrvState { address, masters: groups.into_keys().collect(), order_topics: namesrv.order_topics().await? })
 }
 
 async fn look(client: &Client, goal: &Goal, listing: &mut Listing) {
-    acl::renew(client, goal.desired.acl.as_ref(), &goal.desired.over_tls);
+    acl::renew(client, &goal.desired);
     let asked = join_all(goal.desired.namesrvs.iter().map(|address| ask(client, goal, *address))).await;
-    let all: Vec<Seen> = asked.into_iter().flatten().collect();
+    let all: Vec<NamesrvState> = asked.into_iter().flatten().collect();
     for seen in &all {
-        let others: Vec<&Seen> =
+        let others: Vec<&NamesrvState> =
             all.iter().filter(|it| it.address != seen.address && listing.has(&it.address)).collect();
         // Silence of the others says nothing about what this one lacks.
         if others.is_empty() && goal.desired.namesrvs.len() > 1 {
@@ -84,7 +81,7 @@ async fn look(client: &Client, goal: &Goal, listing: &mut Listing) {
     }
 }
 
-async fn copy(client: &Client, topics: &BTreeMap<String, String>, to: &Seen) -> Result<(), RemotingError> {
+async fn copy(client: &Client, topics: &BTreeMap<String, String>, to: &NamesrvState) -> Result<(), RemotingError> {
     let namesrv = NameServer::new(client, to.address.to_string(), TIMEOUT);
     let lacks = |topic: &String| to.order_topics.as_ref().is_none_or(|has| !has.contains_key(topic));
     for (topic, queues) in topics.iter().filter(|(topic, _)| lacks(topic)) {

@@ -1,19 +1,20 @@
 //! Unregisters the brokers of a lost host from the NameServers, so that clients stop sending to them after seconds
-//! instead of two minutes. In every round of the probe it opens one connection to each other host. It sends
-//! UNREGISTER_BROKER once per silence. The rules are in `rocketmq_agent_domain::health::lost_host`.
+//! instead of two minutes. In every round of the probe it opens one connection to each other host, unless a broker
+//! there has just answered. It sends UNREGISTER_BROKER once per silence. The rules are in `rocketmq_agent_domain::health::lost_host`.
 
 use crate::{
-    converge::online::Goal,
+    converge::{Goal, Inputs, TIMEOUT},
     peers::reach::{self, PortState, Reached, Target, dial},
-    rocketmq::{
-        acl,
-        remoting::{Client, ClusterInfo, NameServer},
-    },
+    probe::Services,
+    rocketmq::remoting::{Client, ClusterInfo, NameServer},
 };
 use futures_util::future::join_all;
 use rocketmq_agent_domain::{
     desired::Desired,
-    health::lost_host::{LOST_AFTER, Word, is_lost, may_go},
+    health::{
+        facts::ServiceFacts,
+        lost_host::{LOST_AFTER, Word, is_lost, may_go},
+    },
     language::Text,
     placement::MASTER_ID,
     vocabulary::HostName,
@@ -21,19 +22,34 @@ use rocketmq_agent_domain::{
 use std::{
     collections::{BTreeMap, BTreeSet},
     net::SocketAddr,
-    sync::Arc,
-    time::{Duration, Instant},
+    time::Instant,
 };
-use tokio::sync::watch;
 use tracing::{info, warn};
 
-/// The time limit for an answer of a NameServer.
-const TIMEOUT: Duration = Duration::from_secs(3);
+pub(in crate::converge) async fn run(mut inputs: Inputs) {
+    let mut task = Task { client: Client::new(TIMEOUT), silent: BTreeMap::new() };
+    while let Some(goal) = inputs.round(&task.client).await {
+        let heard = heard(&goal.desired, &inputs.services.borrow());
+        task.listen(&goal, &heard).await;
+        let due = task.silent.iter().filter(|(_, it)| !it.over && it.since.elapsed() >= LOST_AFTER);
+        for host in due.map(|(host, _)| host.clone()).collect::<Vec<_>>() {
+            if task.is_lost(&host, &goal).await {
+                task.forget(&host, &goal.desired).await;
+            }
+        }
+    }
+}
 
-/// Starts the task. Every round of the probe wakes it.
-pub fn spawn(goals: watch::Receiver<Arc<Goal>>, rounds: watch::Receiver<()>) {
-    let task = Task { client: Client::new(TIMEOUT), silent: BTreeMap::new() };
-    tokio::spawn(task.run(goals, rounds));
+/// Returns this host, and those on which a broker has answered the probe.
+fn heard(desired: &Desired, services: &Services) -> BTreeSet<HostName> {
+    let mut hosts = BTreeSet::from([desired.host.clone()]);
+    for launch in desired.instances.iter().map(|it| &it.launch) {
+        if let Some(ServiceFacts::Broker(facts)) = services.get(&launch.instance).map(|it| &it.facts) {
+            let pairs = launch.partners.iter().zip(&facts.pairs);
+            hosts.extend(pairs.filter(|(_, pair)| pair.partner.known().is_some()).map(|(host, _)| host.clone()));
+        }
+    }
+    hosts
 }
 
 /// A host that does not answer.
@@ -49,24 +65,9 @@ struct Task {
 }
 
 impl Task {
-    async fn run(mut self, goals: watch::Receiver<Arc<Goal>>, mut rounds: watch::Receiver<()>) {
-        while rounds.changed().await.is_ok() {
-            let goal = Arc::clone(&goals.borrow());
-            self.listen(&goal).await;
-            let due = |silence: &Silence| !silence.over && silence.since.elapsed() >= LOST_AFTER;
-            let due: Vec<HostName> =
-                self.silent.iter().filter(|(_, it)| due(it)).map(|(host, _)| host.clone()).collect();
-            for host in due {
-                if self.is_lost(&host, &goal).await {
-                    self.forget(&host, &goal.desired).await;
-                }
-            }
-        }
-    }
-
-    /// Opens one connection to every other host, and records which hosts are silent.
-    async fn listen(&mut self, goal: &Goal) {
-        let others = goal.agents.iter().filter(|(host, _)| *host != goal.desired.host);
+    /// Opens one connection to every host that was not heard, and records which hosts are silent.
+    async fn listen(&mut self, goal: &Goal, heard: &BTreeSet<HostName>) {
+        let others = goal.agents.iter().filter(|(host, _)| !heard.contains(host));
         let knocked = dial(&others.map(|(host, address)| target(host, *address)).collect::<Vec<_>>()).await;
         let silent: BTreeSet<&str> = knocked.iter().filter(|it| is_silent(it)).map(|it| it.host.as_str()).collect();
         self.silent.retain(|host, _| silent.contains(host.as_str()));
@@ -89,7 +90,6 @@ impl Task {
     }
 
     async fn forget(&mut self, host: &HostName, desired: &Desired) {
-        acl::renew(&self.client, desired.acl.as_ref(), &desired.over_tls);
         let host_of = |address: &str| {
             let mut brokers = desired.brokers.iter().map(|(_, broker)| broker);
             brokers.find(|broker| broker.client_address.to_string() == address).map(|broker| &broker.host)

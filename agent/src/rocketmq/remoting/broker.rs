@@ -11,9 +11,13 @@ use super::{
     subscription_group::GroupTable,
     topic::TopicTable,
 };
+use bytes::Bytes;
 use rocketmq_agent_domain::rocketmq::topics::DrillTopic;
 use rocketmq_agent_domain::{admission::offsets::Offsets, vocabulary::Line};
-use serde::{Deserialize, de::DeserializeOwned};
+use serde::{
+    Deserialize,
+    de::{DeserializeOwned, IgnoredAny},
+};
 use std::{collections::BTreeMap, time::Duration};
 
 /// A broker's address and the timeout of each request to it.
@@ -219,12 +223,33 @@ impl Broker {
     }
 
     /// Returns one of the tables that slaves copy, in the format of their files: topics (21), groups (201), offsets
-    /// (43, 45).
+    /// (43, 45). It is not parsed, because it may have megabytes.
+    ///
+    /// # Errors
+    /// See [`Client::call`].
+    pub async fn table(&self, code: RequestCode) -> Result<Bytes, RemotingError> {
+        Ok(self.endpoint.call(Request::new(code)).await?.body)
+    }
+
+    /// Returns how far each level of delayed messages is delivered.
     ///
     /// # Errors
     /// Those of [`Client::call`], and [`RemotingError::Malformed`].
-    pub async fn table(&self, code: RequestCode) -> Result<serde_json::Value, RemotingError> {
-        self.endpoint.read(Request::new(code)).await
+    pub async fn delay_offsets(&self) -> Result<serde_json::Value, RemotingError> {
+        self.endpoint.read(Request::new(RequestCode::GetAllDelayOffset)).await
+    }
+
+    /// Returns only the names in the table of topics (21) or of consumer groups (201), RocketMQ's own included.
+    ///
+    /// # Errors
+    /// Those of [`Client::call`], and [`RemotingError::Malformed`].
+    pub async fn names(&self, code: RequestCode) -> Result<impl Iterator<Item = String>, RemotingError> {
+        #[derive(Deserialize)]
+        struct Table {
+            #[serde(default, alias = "topicConfigTable", alias = "subscriptionGroupTable")]
+            entries: BTreeMap<String, IgnoredAny>,
+        }
+        Ok(self.endpoint.read::<Table>(Request::new(code)).await?.entries.into_keys())
     }
 
     async fn offset(&self, code: RequestCode, topic: &str, queue_id: u32) -> Result<i64, RemotingError> {

@@ -48,6 +48,10 @@ meanings! {
         "Another host took over this host's place while it was down." => "这台主机离开期间，别的主机接替了它。",
         "Two masters would serve one group under one name, and its messages would be split between them." => "两个主节点会以同一个名字服务同一个组，消息会被分到两边。",
         "Run `rocketmq-agent remove`. Or add the host to cluster.toml again: its brokers then follow the present masters." => "`rocketmq-agent remove`；或者把这台主机重新加入 cluster.toml，它的 broker 会跟随现在的主节点。";
+    "resync-would-lose":
+        "A resync was ordered, and the master has lost messages since that the slave still has." => "有人下令重新复制，而主节点此后丢失了从节点仍有的消息。",
+        "The resync would hide these messages from consumers." => "重新复制会让消费者读不到这些消息。",
+        "End the command if it still runs. The master then takes the messages back, or `rocketmq-agent resync` asks again." => "如果命令还在运行，请结束它。之后主节点会取回这些消息，或者 `rocketmq-agent resync` 会再次询问。";
     "second-master":
         "A broker or a NameServer shows that the group has another master, and no agent says which one is right." => "某个 broker 或 NameServer 表明这个组另有主节点，而没有 agent 说明哪一个是对的。",
         "Two masters would split the messages of the group between them." => "两个主节点会把组的消息分开。",

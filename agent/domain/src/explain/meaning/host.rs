@@ -20,6 +20,10 @@ meanings! {
         "The store's commit log was in another folder before." => "这个存储的 commit log 以前在别处。",
         "A broker started now would begin an empty one." => "现在启动 broker 会从一个空的 commit log 开始。",
         "Set cluster.base_dir and cluster.layout back, or move the commit log to the folder that the reason names." => "把 cluster.base_dir 和 cluster.layout 改回来，或者把 commit log 移到文件所说的位置。";
+    "conflicting-overrides":
+        "People on both sides of a partition have committed a change without the other side." => "网络分隔两边的人都在没有对方的情况下提交了变更。",
+        "A group may have two masters, and no further change reaches both sides." => "一个组可能有两个主节点，之后的变更也到不了两边。",
+        "Choose one side. The messages of the other side are delivered again." => "选择一边。另一边的消息会重新投递。";
     "disk-read-only":
         "A disk that the instances write to is mounted read-only." => "实例要写入的磁盘被挂载为只读。",
         "Nothing can start on it. The kernel remounts a disk like this after a disk error." => "在它上面什么也不能启动；磁盘出错后内核会这样做。",

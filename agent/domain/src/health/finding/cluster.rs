@@ -13,6 +13,11 @@ findings! {
         "give every host the same cluster.toml"
         => "{host} 的 cluster.toml ‹与 {own} 的›不同",
         "让每台主机的 cluster.toml 相同";
+    CONFLICTING_OVERRIDES: "conflicting-overrides",
+        "{host} holds a conflicting document: each side has gone on without the other",
+        "`rocketmq-agent config overrule {host}` keeps this side‹; on {host}, `rocketmq-agent config overrule {own}` keeps that one›"
+        => "{host} 持有相互冲突的文档：两边都在没有对方的情况下继续了",
+        "`rocketmq-agent config overrule {host}` 保留这一边‹；在 {host} 上，`rocketmq-agent config overrule {own}` 保留那一边›";
     OTHER_PLACEMENT: "other-placement",
         "{host} places the brokers differently‹ than {own}›",
         "pin the groups with [[group]] hosts in cluster.toml"

@@ -4,7 +4,7 @@
 use super::{Change, Document};
 use crate::{
     cluster_file::release::NamedRelease,
-    vocabulary::{Address, Boot, BrokerName, HostName},
+    vocabulary::{Address, Boot, BrokerName, HostName, Timestamp},
 };
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
@@ -55,6 +55,7 @@ pub enum Aim {
         is_read: bool,
     },
     Upgrade(Upgrade),
+    Resync(Resync),
     /// Holds the boot of each host. A host that has booted since is not stopped again.
     Stop(BTreeMap<HostName, Boot>),
     /// Starts the members of one group, or all instances.
@@ -73,6 +74,35 @@ pub struct Upgrade {
     pub before: String,
     /// Why the hosts go back to that file.
     pub failure: Option<String>,
+}
+
+impl Upgrade {
+    /// Returns the aim after a failure: all hosts go back to the file before. The first reason stays.
+    pub fn going_back(&self, why: &str) -> Aim {
+        Aim::Upgrade(Self { failure: self.failure.clone().or_else(|| Some(why.to_owned())), ..self.clone() })
+    }
+}
+
+/// A slave sets its store aside, and copies all messages of its master again.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub struct Resync {
+    pub host: HostName,
+    pub group: BrokerName,
+    /// The slave's `resynced_at` before this operation.
+    pub last: Option<Timestamp>,
+    /// The offset from which a person has given up the messages that the master lacks.
+    pub gives_up_from: Option<u64>,
+    /// The gate of a restart wants both members ready, which only this restart can bring about.
+    pub is_at_once: bool,
+    /// Wait while the gate is closed, instead of failing.
+    pub waits: bool,
+}
+
+impl Resync {
+    pub fn name(host: &HostName, instance: &str) -> String {
+        format!("resync-{host}-{instance}")
+    }
 }
 
 impl Document {
@@ -95,6 +125,7 @@ impl Aim {
             Self::RemoveHost { host, .. } => format!("remove-host-{host}"),
             Self::RemoveGroup { group, .. } => format!("remove-group-{group}"),
             Self::Upgrade(upgrade) => format!("upgrade-{}", upgrade.release.version),
+            Self::Resync(it) => Resync::name(&it.host, it.group.as_str()),
             Self::Stop(_) => "stop".to_owned(),
             Self::Start(None) => "start".to_owned(),
             Self::Start(Some(group)) => format!("start-{group}"),

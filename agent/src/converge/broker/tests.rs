@@ -3,15 +3,16 @@
 
 use super::*;
 use crate::{
-    converge::fences::HostFences,
+    converge::{Inputs, fences::HostFences},
+    peers::Peers,
     rocketmq::remoting::{
-        RemotingCommand,
+        Client, RemotingCommand,
         scripted_peer::{ScriptedPeer, answer_to},
     },
     store::{alone, mark},
 };
 use rocketmq_agent_domain::{
-    desired::{HostFacts, Java, desired, send_fence},
+    desired::{Desired, HostFacts, Java, desired, send_fence},
     health::{
         facts::{HaConnection, PairFacts, PartnerFacts, Runtime},
         turn::Hold,
@@ -19,10 +20,16 @@ use rocketmq_agent_domain::{
     observed::process::ProcessState,
     placement::{drained::Drained, place},
     rocketmq::properties,
+    rollout::Turns,
     topology::read,
     vocabulary::Size,
 };
-use std::{fs, sync::Mutex};
+use std::{
+    collections::BTreeSet,
+    fs,
+    sync::{Arc, Mutex},
+    time::Duration,
+};
 
 const NOTHING: [&str; 0] = [];
 
@@ -37,6 +44,21 @@ struct Host {
     broker: Arc<Mutex<(Config, Vec<String>)>>,
     pid: u32,
     has_slave: bool,
+}
+
+fn task(goal: &Goal, turns: &watch::Sender<Turns>, pid: u32) -> Task {
+    let inputs = Inputs {
+        goal: watch::channel(goal.clone().into()).1,
+        services: watch::Sender::default().subscribe(),
+        rounds: watch::Sender::default().subscribe(),
+        changed: Default::default(),
+        report: watch::Sender::default().subscribe(),
+        turns: turns.subscribe(),
+        peers: Peers::new(goal.desired.host.clone(), Vec::new()).into(),
+        account: None,
+    };
+    let name = goal.desired.instances[0].launch.instance.clone();
+    Task::new(Jvm { name, pid, inputs, client: Client::new(TIMEOUT) }, watch::Sender::default())
 }
 
 impl Host {
@@ -64,12 +86,17 @@ impl Host {
         let peer = peer.await;
         desired.instances[0].address = peer.address.parse().unwrap();
         let (agents, config_hosts, public_namesrvs) = Default::default();
-        let goal = Goal { desired, agents, config_hosts, public_namesrvs, owns_namesrvs: true, waits: false };
+        let goal =
+            Goal { desired: desired.into(), agents, config_hosts, public_namesrvs, owns_namesrvs: true, waits: false };
         let turns = watch::Sender::default();
-        let task = Task::new(&goal, turns.subscribe(), None, Changed::default(), Permissions::default());
+        let task = task(&goal, &turns, 0);
         let mut host = Self { _home: home, _peer: peer, goal, task, turns, broker, pid: 0, has_slave: true };
         host.start();
         host
+    }
+
+    fn desired(&mut self) -> &mut Desired {
+        Arc::make_mut(&mut self.goal.desired)
     }
 
     fn master(&self) -> &Instance {
@@ -92,11 +119,12 @@ impl Host {
         let mut config = properties::parse(b"brokerPermission=6\nstartAcceptSendRequestTimeStamp=0");
         config.extend(self.render(ProcessState::never_started()));
         (self.broker.lock().unwrap().0, self.pid) = (config, self.pid + 1);
-        self.task.known.clear();
+        self.task = task(&self.goal, &self.turns, self.pid);
     }
 
     fn restart_agent(&mut self) {
-        self.task = Task::new(&self.goal, self.turns.subscribe(), None, Changed::default(), Permissions::default());
+        fences::inherit(&self.goal.desired, &self.turns.borrow());
+        self.task = task(&self.goal, &self.turns, self.pid);
     }
 
     fn set(&self, line: &str) {
@@ -132,9 +160,8 @@ impl Host {
     async fn after(&mut self, seconds: u64) -> Vec<String> {
         for _ in 0..seconds / 5 {
             self.task.began -= Duration::from_secs(5);
-            let service = Service { pid: self.pid, facts: ServiceFacts::Broker(self.facts().into()), silence: None };
-            let services = [(self.master().launch.instance.clone(), service)].into();
-            self.task.look(&self.goal, &services).await;
+            let facts = self.facts();
+            self.task.converge(&self.goal, &self.goal.desired.instances[0], &facts).await;
             let (started_at, fingerprint) = Default::default();
             self.render(ProcessState::Running { pid: self.pid, started_at, fingerprint });
         }
@@ -188,14 +215,14 @@ async fn a_master_that_restarts_without_its_slave_is_opened_once_it_is_lowered()
 #[tokio::test]
 async fn a_restart_during_a_host_drain_does_not_reopen_the_master() {
     let mut host = Host::in_sync().await;
-    host.goal.desired.drained = Some(Drained::default());
+    host.desired().drained = Some(Drained::default());
     assert_eq!(host.after(10).await, NOTHING, "load balancers leave first");
     assert_eq!(host.after(5).await, ["brokerPermission=4"]);
     host.hold(Some(Hold::UntilAble));
     host.start();
     host.hold(None);
     assert_eq!(host.after(30).await, ["flushDiskType=ASYNC_FLUSH"]);
-    host.goal.desired.drained = None;
+    host.desired().drained = None;
     host.restart_agent();
     assert_eq!(host.after(5).await, ["brokerPermission=6"]);
 }
@@ -223,7 +250,7 @@ async fn the_fence_of_an_earlier_agents_turn_ends_with_the_permission_back() {
 #[tokio::test]
 async fn a_lowered_master_in_a_minority_leaves_the_route_and_refuses_sends() {
     let mut host = Host::in_sync().await;
-    host.goal.desired.instances[0].broker.as_mut().unwrap().partners[0].is_drained = true;
+    host.desired().instances[0].broker.as_mut().unwrap().partners[0].is_drained = true;
     assert_eq!(host.after(5).await, ["flushDiskType=SYNC_FLUSH", "inSyncReplicas=1"]);
     host.has_slave = false;
     host.goal.config_hosts = ["vm1", "vm2", "vm3"].map(|name| name.parse().unwrap()).into();
@@ -238,7 +265,7 @@ async fn a_lowered_master_in_a_minority_leaves_the_route_and_refuses_sends() {
 async fn a_promoted_master_is_out_of_the_route_for_a_minute_after_its_first_answer() {
     let mut host = Host::new().await;
     let timeline = serde_json::json!({"number": 2, "from": "vm1"});
-    host.goal.desired.instances[0].broker.as_mut().unwrap().timeline = Some(serde_json::from_value(timeline).unwrap());
+    host.desired().instances[0].broker.as_mut().unwrap().timeline = Some(serde_json::from_value(timeline).unwrap());
     let promote = |host: &Host, at| {
         let (root, commit_log, format, cluster) = Default::default();
         let broker = "broker-a".parse().unwrap();

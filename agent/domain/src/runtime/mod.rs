@@ -1,0 +1,166 @@
+//! Plans what the agent does to one running broker, as [`crate::plan`] does for files and processes. In: the desired
+//! instance, what the probe found, and a [`Memory`] of the process. Out: [`Action`]s, in order.
+//!
+//! An agent that restarts forgets its memory, which only makes it wait longer.
+
+mod gate;
+mod registration;
+mod replication;
+
+pub use gate::Fencing;
+pub use replication::needs_hosts;
+
+use crate::{
+    desired::{ExpectedBroker, Instance},
+    health::{
+        durability::Step,
+        facts::BrokerFacts,
+        fence::{self, Fences},
+        permission::Taken,
+        report::HostReport,
+    },
+    rocketmq::online::{Due, Live, OnlineConfig, OnlineKey, due},
+    vocabulary::{Fact, HostName},
+};
+use std::{collections::BTreeMap, time::Duration};
+
+/// The keys that a broker reports.
+pub type Config = BTreeMap<String, String>;
+
+/// For so many milliseconds a send may wait for a thread: by RocketMQ's default, and on a sync broker whose file does not
+/// say. A JVM that starts beside a master can stall it for longer than 200 ms, and no client repeats an asynchronous send
+/// that is refused as "broker busy". Clients wait 3 s.
+const SEND_QUEUE: [&str; 2] = ["200", "1000"];
+
+/// What one round of the probe found of a broker that tells its configuration.
+#[derive(Debug, Clone, Copy)]
+pub struct Facts<'f> {
+    /// The time by a clock that never goes back.
+    pub now: Duration,
+    pub instance: &'f Instance,
+    pub expected: &'f ExpectedBroker,
+    pub pid: u32,
+    pub broker: &'f BrokerFacts,
+    /// The configuration in `broker`. It may be older than the last change, and has only the keys that the probe keeps.
+    pub config: &'f Config,
+    pub fences: fence::Facts,
+    /// The note that the agent fences it.
+    pub note: Option<&'f Taken>,
+    /// It continues a branch that its slaves may not be on.
+    pub has_forked: bool,
+    /// The answers of the other agents, if [`needs_hosts`].
+    pub hosts: &'f BTreeMap<HostName, Fact<HostReport>>,
+    /// This host hears no majority of three or more config hosts.
+    pub is_in_minority: bool,
+}
+
+impl Facts<'_> {
+    /// A broker of another release waits for its restart. It may only seem to accept this release's keys.
+    fn is_of_release(&self) -> bool {
+        let release = self.instance.version.as_reported();
+        self.broker.runtime.known().is_some_and(|runtime| runtime.version.starts_with(&release))
+    }
+}
+
+/// One write to a broker, or to a note about it.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub enum Action {
+    NoteFence(Taken),
+    /// Both keys change in one request: the broker registers after it has taken them, so no route shows it writable
+    /// while it refuses. The permission may change only while the note is on disk.
+    SetFence {
+        refusal: Option<&'static str>,
+        permission: Option<String>,
+    },
+    /// Delete the note, once broker.conf has no fence either.
+    ReleaseFence,
+    EndPromotion,
+    /// Note that it acknowledges alone from this offset on, and whether it waits for its disk.
+    NoteAlone {
+        offset: u64,
+        flushed: bool,
+    },
+    EndAlone,
+    Replicate(Step),
+    SetKeys(OnlineConfig),
+    /// Remember that it runs with these keys. A later difference is a person's.
+    NoteKeys(Live),
+    /// Make it register with the NameServers now.
+    Register,
+}
+
+impl Action {
+    /// Returns whether the action must come from a plan with a configuration that was read just now.
+    pub fn needs_fresh_config(&self) -> bool {
+        !matches!(self, Self::EndPromotion | Self::NoteAlone { .. } | Self::EndAlone | Self::Register)
+    }
+
+    /// Returns whether a later action must be left out if this one fails.
+    pub fn is_needed_for(&self, later: &Self) -> bool {
+        matches!(
+            (self, later),
+            (Self::Replicate(_), Self::Replicate(_) | Self::NoteAlone { .. })
+                | (Self::NoteAlone { .. }, Self::Replicate(Step::WaitFor(1)))
+        )
+    }
+}
+
+/// What the rounds have found of one process so far.
+#[derive(Debug, Clone, Default)]
+pub struct Memory {
+    gate: gate::Gate,
+    replication: replication::Replication,
+    registration: registration::Attempts,
+    /// The wanted keys when the broker last ran with all of them.
+    keys: Option<Live>,
+}
+
+impl Memory {
+    /// Takes in a round without an answer. `of_file` returns the fences that the process has started with.
+    pub fn observe_silence(&mut self, of_file: impl FnOnce() -> Fences) {
+        self.replication = replication::Replication::default();
+        self.gate.observe_silence(of_file);
+    }
+
+    /// Takes in a round. Returns the fences for the report; `None` if the process keeps those that it has.
+    pub fn observe(&mut self, facts: &Facts<'_>) -> Option<Fencing> {
+        self.replication.observe(facts);
+        self.registration.observe(facts);
+        self.gate.observe(facts)
+    }
+
+    /// Takes in that an action begins. It may reach the broker although its answer is lost.
+    pub fn begin(&mut self, action: &Action, now: Duration) {
+        match action {
+            Action::Replicate(step) => self.replication.begin(*step),
+            Action::NoteKeys(keys) => self.keys = Some(keys.clone()),
+            Action::Register => self.registration.begin(now),
+            _ => {}
+        }
+    }
+}
+
+/// Returns what is due for a broker that runs with `config`. The fence comes first.
+pub fn plan(facts: &Facts<'_>, memory: &Memory, config: &Config) -> Vec<Action> {
+    let mut actions = memory.gate.plan(facts, config);
+    actions.extend(memory.replication.plan(facts, config));
+    actions.extend(keys(facts, memory.keys.as_ref(), config));
+    actions.extend((memory.registration.is_due(facts.now) && facts.is_of_release()).then_some(Action::Register));
+    actions
+}
+
+/// Plans the keys of the cluster file that need no restart.
+fn keys(facts: &Facts<'_>, before: Option<&Live>, config: &Config) -> Option<Action> {
+    let (wanted, queue) = (&facts.expected.live, OnlineKey::WaitTimeMillsInSendQueue);
+    if before == Some(wanted) {
+        return None;
+    }
+    let mut all = wanted.clone();
+    if facts.expected.sync && config.get(queue.name()).is_some_and(|value| value == SEND_QUEUE[0]) {
+        all.entry(queue).or_insert_with(|| SEND_QUEUE[1].to_owned());
+    }
+    match due(&all, config, before) {
+        Due::Nothing | Due::Drifted => Some(Action::NoteKeys(wanted.clone())),
+        Due::Set(keys) => facts.is_of_release().then_some(Action::SetKeys(keys)),
+    }
+}
