@@ -10,7 +10,7 @@ use crate::{
     vm::{self, Vm},
     workload::Workload,
 };
-use rocketmq_agent_domain::rocketmq::online::PERMISSION;
+use rocketmq_agent_domain::{rocketmq::online::PERMISSION, vocabulary::Role};
 
 const GROUP: &str = "broker-b";
 
@@ -288,7 +288,8 @@ pub fn the_removal_of_a_host_outlives_its_command_and_a_lost_host(lab: &mut Lab)
 pub fn the_replacement_of_a_running_host_outlives_its_command_and_both_agents(lab: &mut Lab) {
     let mut clients = Workload::start(lab, "replaced");
     until_it_has_the_topic(lab, "vm1", GROUP);
-    interrupt(lab, "vm1", "host replace vm2 vm3 --address 10.77.0.3", || is_fenced(lab, "vm2", GROUP));
+    let is_promoted = || lab.instance("vm1", GROUP).is_ok_and(|it| it.role == Role::Master);
+    interrupt(lab, "vm1", "host replace vm2 vm3 --address 10.77.0.3", is_promoted);
     lab.vms.iter().for_each(|vm| drop(vm.ok(&["systemctl", "kill", "--signal=KILL", "rocketmq-agent"])));
     until_done(lab, "replace-vm2");
     lab.lose("vm2");
@@ -309,7 +310,7 @@ pub fn a_resync_outlives_its_command_and_the_loss_of_the_masters_host(lab: &mut 
     const NAME: &str = "resync-vm1-broker-b";
     let clients = Workload::start(lab, "resynced");
     until_it_has_the_topic(lab, "vm1", GROUP);
-    interrupt(lab, "vm1", "resync broker-b", || runs(lab, NAME));
+    interrupt(lab, "vm1", "resync broker-b --wait", || runs(lab, NAME));
     lab.vm("vm2").power_off();
     until_shown(lab, NAME, "vm2 does not answer");
     assert_eq!(lab.instance("vm1", GROUP).unwrap().resynced_at, None);
