@@ -8,7 +8,7 @@ mod writer;
 use self::writer::Writer;
 use super::{
     Goal, Jvm, TIMEOUT,
-    fences::{self, Fenced, Running},
+    fences::{self, BrokerFences, Running},
     registration, wake_up,
 };
 use crate::{
@@ -100,7 +100,7 @@ impl Task {
         if let Some(fencing) = self.memory.observe(&facts) {
             // The report names a fence before the broker shows it.
             let fenced =
-                Fenced { pid: facts.pid, answered_at: *self.answered_at.get_or_insert_with(clock::now), fencing };
+                BrokerFences { pid: facts.pid, answered_at: *self.answered_at.get_or_insert_with(clock::now), fencing };
             self.fenced.send_if_modified(|all| all.insert(launch.instance.clone(), fenced.clone()) != Some(fenced));
         }
         self.log_replicas(&facts);

@@ -16,7 +16,7 @@ use rocketmq_agent_domain::{
     health::{
         fence::{self, Facts, Fences, Process, SETTLES},
         finding::PROMOTED_ALONE,
-        permission::Taken,
+        permission::FenceNote,
         report::InstanceReport,
         turn::Hold,
     },
@@ -33,11 +33,11 @@ use tracing::warn;
 pub type Holds = BTreeMap<InstanceName, Hold>;
 
 /// The fences of the brokers that answer.
-pub type Running = BTreeMap<InstanceName, Fenced>;
+pub type Running = BTreeMap<InstanceName, BrokerFences>;
 
 /// The fences of one process.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub struct Fenced {
+pub struct BrokerFences {
     pub pid: u32,
     /// When this agent first heard it.
     pub answered_at: Timestamp,
@@ -76,7 +76,7 @@ struct OfBroker {
     for_file: Fences,
     /// Its file may take the permission. A running process goes first, because a person may have taken its permission.
     is_read_only: bool,
-    running: Option<Fenced>,
+    running: Option<BrokerFences>,
 }
 
 impl HostFences {
@@ -158,20 +158,20 @@ fn taken_path(launch: &Launch) -> PathBuf {
 }
 
 /// Returns the note that the agent fences a master, if there is one.
-pub(super) fn taken(launch: &Launch) -> Option<Taken> {
+pub(super) fn taken(launch: &Launch) -> Option<FenceNote> {
     let text = files::read(&taken_path(launch)).ok()??;
     Some(serde_json::from_slice(&text).unwrap_or_default())
 }
 
 /// Writes that note. The usual one is empty, so that it fits on a full disk.
-pub(super) fn note_taken(launch: &Launch, note: &Taken) -> Result<(), FileError> {
-    let text = serde_json::to_vec(note).ok().filter(|_| *note != Taken::default()).unwrap_or_default();
+pub(super) fn note_taken(launch: &Launch, note: &FenceNote) -> Result<(), FileError> {
+    let text = serde_json::to_vec(note).ok().filter(|_| *note != FenceNote::default()).unwrap_or_default();
     files::write_file(&taken_path(launch), &text, 0o640, None)
 }
 
 /// Writes the usual note, unless there is one.
 fn claim(launch: &Launch) -> Result<(), FileError> {
-    if taken(launch).is_some() { Ok(()) } else { note_taken(launch, &Taken::default()) }
+    if taken(launch).is_some() { Ok(()) } else { note_taken(launch, &FenceNote::default()) }
 }
 
 /// Notes the fence of a turn that an earlier agent began without a note.

@@ -18,7 +18,7 @@ use rocketmq_agent_domain::{
     desired::{Desired, TargetGroup, conf::address_list, metrics_targets, namesrv_addresses},
     plan,
     register::document::{Change, config_hosts},
-    rollout::{borrowers, order},
+    rollout::{hosts_of_slaves, order},
     topology::Topology,
     vocabulary::{Cause, HostName},
 };
@@ -87,15 +87,15 @@ fn rollout_goal(goal: &Goal, desired: &Arc<Desired>) -> rollout::Goal {
     let agents = agents(&cluster.topology).into_iter().filter(|(host, _)| !cluster.topology.is_witness(host));
     let (agents, order): (Vec<_>, _) = (agents.collect(), order(&cluster.placement));
     let sync = cluster.topology.needs_every_slave() || cluster.topology.mode.has_controllers();
-    let borrowers: Vec<&HostName> = borrowers(&order, &desired.host).filter(|_| sync).collect();
-    let borrowers = agents.iter().filter(|(host, _)| borrowers.contains(&host)).cloned().collect();
+    let hosts_of_slaves: Vec<&HostName> = hosts_of_slaves(&order, &desired.host).filter(|_| sync).collect();
+    let hosts_of_slaves = agents.iter().filter(|(host, _)| hosts_of_slaves.contains(&host)).cloned().collect();
     rollout::Goal {
         desired: Arc::clone(desired),
         // An upgrade is an order to restart.
         restart: if goal.config.is_upgrading { Restart::Auto } else { cluster.topology.restart },
         paused: goal.config.paused.as_ref().map(paused),
         order,
-        borrowers,
+        hosts_of_slaves,
         agents,
         sync,
         cluster_file: cluster.file_digest(),

@@ -10,7 +10,7 @@ use crate::{
     peers::Peers,
 };
 use rocketmq_agent_domain::{
-    explain::notice::{Told, notice},
+    explain::notice::{NotifiedState, notice},
     health::{cluster::ClusterReport, report::HostReport},
     vocabulary::hex,
 };
@@ -31,13 +31,14 @@ const SETTLED: Duration = Duration::from_secs(30);
 const TIMEOUT: Duration = Duration::from_secs(10);
 
 /// What each receiver was told, by a digest of its address.
-type Record = BTreeMap<String, Told>;
+type Record = BTreeMap<String, NotifiedState>;
 
 /// Starts the task.
 pub fn spawn(file: PathBuf, state_dir: &Path, peers: Arc<Peers>, report: watch::Receiver<Option<Arc<HostReport>>>) {
     let record = state_dir.join("notified.json");
     tokio::spawn(async move {
-        let mut task = Task { file, told: read(&record), record, seen: (Told::default(), Instant::now()), said: None };
+        let mut task =
+            Task { file, told: read(&record), record, seen: (NotifiedState::default(), Instant::now()), said: None };
         loop {
             sleep(EVERY).await;
             let own = report.borrow().clone();
@@ -59,14 +60,14 @@ struct Task {
     record: PathBuf,
     told: Record,
     /// The current problems, and since when they are the same.
-    seen: (Told, Instant),
+    seen: (NotifiedState, Instant),
     /// The last error in the log.
     said: Option<String>,
 }
 
 impl Task {
     async fn look(&mut self, cluster: &ClusterReport) {
-        let now = Told::now(cluster);
+        let now = NotifiedState::now(cluster);
         if self.seen.0 != now {
             self.seen = (now.clone(), Instant::now());
         }

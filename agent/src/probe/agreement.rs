@@ -51,12 +51,12 @@ pub type Differ = BTreeMap<(InstanceName, HostName), Cause>;
 struct Task {
     book: Option<Arc<AddressBook>>,
     account: Option<Account>,
-    known: BTreeMap<(InstanceName, HostName), Known>,
+    known: BTreeMap<(InstanceName, HostName), PairState>,
     differ: watch::Sender<Differ>,
 }
 
 /// What the task remembers about one process and one member that it replicates with.
-struct Known {
+struct PairState {
     pid: u32,
     log: RemoteLog,
     /// When it was last compared.
@@ -121,7 +121,7 @@ impl Task {
         let known = self.known.entry(key.clone()).or_insert_with(|| {
             let log = RemoteLog::new(partner.clone(), Arc::clone(book), store.broker.clone());
             let whole = divergence::note(launch, partner).read().ok().flatten().map(|found| found.offset);
-            Known { pid, log, at: None, settled: None, whole, failing: None, branch_due: Instant::now() }
+            PairState { pid, log, at: None, settled: None, whole, failing: None, branch_due: Instant::now() }
         });
         let own = LocalLog::new(store.commit_log.clone(), self.account);
         let member = Member { instance: name, role: launch.role, partner };
@@ -217,7 +217,7 @@ fn pieces(whole: Option<u64>, both: &Range<u64>) -> [Range<u64>; 2] {
     [next, end]
 }
 
-impl Known {
+impl PairState {
     /// Returns whether a master had an open branch for its slave on `host`, and tries to close it.
     async fn has_open_branch(&mut self, launch: &Launch, host: &HostName, own: &LocalLog) -> bool {
         let forks = branches::of(launch).unwrap_or_default().forks(host);

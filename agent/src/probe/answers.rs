@@ -1,6 +1,6 @@
 //! Turns the answers of brokers, and the sockets between them, into facts. What an answer lacks is unknown.
 
-use super::{figures, replication::Held};
+use super::{figures, replication::OpenSocket};
 use crate::{
     host::{clock, machine::HostError},
     rocketmq::remoting::{LogEnds, RemotingError, RuntimeInfo},
@@ -115,7 +115,7 @@ pub(super) fn connections(
             if found.is_empty() {
                 // A slave keeps copying from an earlier address of its master for as long as that address exists.
                 found = sockets.to_port(master.ha_address.port());
-                found.retain(|socket| Held::find(pid, socket.clone()).is_some());
+                found.retain(|socket| OpenSocket::find(pid, socket.clone()).is_some());
             }
             Fact::Known(found)
         }

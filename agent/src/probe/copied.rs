@@ -20,7 +20,7 @@ const EVERY: Duration = Duration::from_secs(60);
 /// The time after which a copy is overdue. A slave copies once a minute, first a minute after its start.
 const COPIED_WITHIN: Duration = Duration::from_secs(150);
 
-struct Looked {
+struct CopyCheck {
     pid: u32,
     again: Instant,
     /// When each missing name was first found missing.
@@ -29,7 +29,7 @@ struct Looked {
 
 /// The last result for each slave.
 #[derive(Default)]
-pub(super) struct Copied(BTreeMap<InstanceName, Looked>);
+pub(super) struct Copied(BTreeMap<InstanceName, CopyCheck>);
 
 impl Copied {
     /// Returns what a slave should have copied by now but lacks. Empty if that is unknown.
@@ -42,7 +42,7 @@ impl Copied {
     ) -> BTreeSet<String> {
         let now = Instant::now();
         let known = self.0.remove(name).filter(|looked| looked.pid == pid);
-        let mut looked = known.unwrap_or(Looked { pid, again: now, missing: BTreeMap::new() });
+        let mut looked = known.unwrap_or(CopyCheck { pid, again: now, missing: BTreeMap::new() });
         if looked.again <= now {
             looked.again = now + EVERY;
             // A broker that does not answer is reported elsewhere.

@@ -3,18 +3,17 @@
 
 pub mod agreement;
 mod answers;
-mod ask;
 mod controllers;
 mod copied;
 mod figures;
 mod namesrvs;
 mod pairs;
 mod replication;
+mod round;
 mod services;
 mod silence;
 mod topics;
 
-use ask::Asker;
 use rocketmq_agent_domain::{
     desired::Desired,
     health::{
@@ -23,6 +22,7 @@ use rocketmq_agent_domain::{
     },
     vocabulary::{Fact, InstanceName},
 };
+use round::Prober;
 use std::{
     collections::{BTreeMap, BTreeSet},
     sync::Arc,
@@ -82,11 +82,11 @@ async fn probe(
     rounds: watch::Sender<()>,
     master: watch::Sender<Fact<bool>>,
 ) {
-    let mut asker = Asker::default();
+    let mut prober = Prober::default();
     loop {
         let goal = Arc::clone(&desired.borrow_and_update());
         let running = pids.borrow_and_update().clone();
-        let (found, has_master) = asker.round(&goal, &running).await;
+        let (found, has_master) = prober.round(&goal, &running).await;
         master.send_if_modified(|current| {
             let differs = *current != has_master;
             *current = has_master;
@@ -103,7 +103,7 @@ async fn probe(
         tokio::select! {
             changed = pids.changed() => if changed.is_err() { return },
             changed = desired.changed() => if changed.is_err() { return },
-            () = changed.notified() => asker.forget_configs(),
+            () = changed.notified() => prober.forget_configs(),
             () = time::sleep(if settled { LATER } else { SOON }) => {}
         }
     }

@@ -77,7 +77,7 @@ fn addresses(view: &ClusterInfo) -> BTreeSet<&str> {
 mod tests {
     use super::*;
     use crate::{
-        probe::ask::Asker,
+        probe::round::Prober,
         rocketmq::remoting::scripted_peer::{ScriptedPeer, answer_to},
     };
     use rocketmq_agent_domain::{
@@ -122,9 +122,9 @@ mod tests {
         desired
     }
 
-    async fn round(asker: &mut Asker, desired: &Desired) -> Fact<BTreeSet<String>> {
+    async fn round(prober: &mut Prober, desired: &Desired) -> Fact<BTreeSet<String>> {
         let pids = [(InstanceName::namesrv(), std::process::id())].into();
-        let (services, _) = asker.round(desired, &pids).await;
+        let (services, _) = prober.round(desired, &pids).await;
         match services.into_values().next().unwrap().facts {
             ServiceFacts::Namesrv(facts, None) => facts,
             other => unreachable!("{other:?}"),
@@ -142,13 +142,13 @@ mod tests {
     async fn the_hosts_own_namesrv_is_asked_once_a_round_like_the_others() {
         let (_own, own, asked) = answering(FULL).await;
         let (_other, other, asked_there) = answering(FULL).await;
-        let mut asker = Asker::default();
-        assert_eq!(round(&mut asker, &of_single(&[own, other], own)).await, lacks(&[]));
+        let mut prober = Prober::default();
+        assert_eq!(round(&mut prober, &of_single(&[own, other], own)).await, lacks(&[]));
         assert_eq!((asked.load(Ordering::Relaxed), asked_there.load(Ordering::Relaxed)), (1, 1));
         // Behind NAT, the cluster file has another address for it.
         let mut desired = of_single(&[own, other], own);
         desired.namesrvs.remove(0);
-        assert_eq!(round(&mut asker, &desired).await, lacks(&[]));
+        assert_eq!(round(&mut prober, &desired).await, lacks(&[]));
         assert_eq!((asked.load(Ordering::Relaxed), asked_there.load(Ordering::Relaxed)), (2, 2));
     }
 
@@ -157,18 +157,18 @@ mod tests {
         let (_own, own, _) = answering(EMPTY).await;
         let (_other, other, _) = answering(FULL).await;
         let (broker_peer, broker, asked) = answering(EMPTY).await;
-        let mut asker = Asker::default();
+        let mut prober = Prober::default();
         for namesrvs in [&[own][..], &[own, other]] {
-            assert_eq!(round(&mut asker, &of_single(namesrvs, broker)).await, lacks(&["broker-a on vm1"]));
+            assert_eq!(round(&mut prober, &of_single(namesrvs, broker)).await, lacks(&["broker-a on vm1"]));
         }
         // If no NameServer has the broker, the broker's own health reports it.
         let (_third, third, _) = answering(EMPTY).await;
-        assert_eq!(round(&mut asker, &of_single(&[own, third], broker)).await, lacks(&[]));
+        assert_eq!(round(&mut prober, &of_single(&[own, third], broker)).await, lacks(&[]));
         assert_eq!(asked.load(Ordering::Relaxed), 2);
         drop(broker_peer);
         let gone = std::net::TcpListener::bind("127.0.0.1:0").unwrap().local_addr().unwrap();
-        assert_eq!(round(&mut asker, &of_single(&[own, other], gone)).await, lacks(&[]), "it is down");
-        let silent = round(&mut asker, &of_single(&[gone, other], broker)).await;
+        assert_eq!(round(&mut prober, &of_single(&[own, other], gone)).await, lacks(&[]), "it is down");
+        let silent = round(&mut prober, &of_single(&[gone, other], broker)).await;
         assert!(matches!(silent, Fact::Unknown(_)), "{silent:?}");
     }
 }

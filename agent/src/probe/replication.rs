@@ -28,7 +28,7 @@ const COUNTED: Duration = Duration::from_secs(180);
 #[derive(Debug, Default)]
 pub(super) struct Replication {
     track: Track,
-    held: Option<Held>,
+    held: Option<OpenSocket>,
     /// When each new connection was seen.
     made: Vec<Instant>,
     of: u32,
@@ -70,7 +70,7 @@ impl Replication {
                     // The old connection is gone, whether another one replaced it or not.
                     self.track.see(Fact::Known(false));
                 }
-                *held = sockets.into_iter().find_map(|socket| Held::find(pid, socket));
+                *held = sockets.into_iter().find_map(|socket| OpenSocket::find(pid, socket));
             }
         }
         if matches!(self.track, Track::Missing) && is_there {
@@ -106,19 +106,19 @@ pub(super) fn see_all(all: &mut [Replication], pid: u32, sockets: Fact<Vec<Socke
 
 /// A socket among the open files of a process.
 #[derive(Debug)]
-pub(super) struct Held {
+pub(super) struct OpenSocket {
     pid: u32,
     socket: Socket,
     file: PathBuf,
     at: Instant,
 }
 
-impl Held {
+impl OpenSocket {
     /// Finds the socket. `None` if the process does not have it, or if this account may not look.
     pub(super) fn find(pid: u32, socket: Socket) -> Option<Self> {
         let files = fs::read_dir(format!("/proc/{pid}/fd")).ok()?;
         let held = |file: PathBuf| Self { pid, socket: socket.clone(), file, at: Instant::now() };
-        files.flatten().map(|file| held(file.path())).find(Held::is_open)
+        files.flatten().map(|file| held(file.path())).find(OpenSocket::is_open)
     }
 
     fn is_open(&self) -> bool {

@@ -293,7 +293,7 @@ impl<S: Supervisor> Reconciler<S> {
                 report.restart_pending = plan.restart_pending.contains(name)
                     || rollout::awaits_operator(&report, goal.cluster.topology.restart);
                 report.rollout = turns.turns.get(name).cloned();
-                rollout::forgive(&mut report);
+                rollout::excuse_pending_restart(&mut report);
                 let time = (clock::now(), clock::in_words);
                 health::drained::judge(goal.desired.drained.as_ref(), instance, facts, time, &mut report);
                 remember_end(&mut self.ends, name, process, &mut report);

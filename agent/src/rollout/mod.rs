@@ -27,7 +27,7 @@ use rocketmq_agent_domain::{
         turn::{Phase, Turn, Verb},
     },
     rocketmq::online::PERMISSION,
-    rollout::{Act, Facts, Record, Seat, Stop, Turns, asks, endpoints, holds, resumed, step},
+    rollout::{Act, Facts, InstanceRef, Record, Stop, Turns, asks, endpoints, holds, resumed, step},
     vocabulary::{Cause, Fact, HostName, InstanceName, Role, Timestamp},
 };
 use std::{
@@ -63,11 +63,11 @@ pub struct Goal {
     /// Why nothing may move, if somebody paused the roll-out.
     pub paused: Option<Cause>,
     /// All instances, in the order of the roll-out.
-    pub order: Vec<Seat>,
+    pub order: Vec<InstanceRef>,
     /// Whether sends to a master wait for its slave.
     pub sync: bool,
     /// The agents of hosts whose slaves may want a master of this host drained.
-    pub borrowers: Vec<(HostName, SocketAddr)>,
+    pub hosts_of_slaves: Vec<(HostName, SocketAddr)>,
     /// The agents of all hosts.
     pub agents: Vec<(HostName, SocketAddr)>,
     /// The digest of the cluster file behind this goal.
@@ -77,7 +77,7 @@ pub struct Goal {
 }
 
 /// Returns what the turn on disk asks for, for a command beside the agent.
-pub fn recorded_holds(state_dir: &Path, order: &[Seat]) -> Holds {
+pub fn recorded_holds(state_dir: &Path, order: &[InstanceRef]) -> Holds {
     holds(read(&state_dir.join(RECORD)).as_ref(), order)
 }
 
@@ -102,7 +102,7 @@ pub fn spawn(
     let (turns, seen) = watch::channel(Turns { turns: turns.collect(), holds, inherited, ..Turns::default() });
     let asking =
         |agents: &Vec<_>| Peers::new(goals.borrow().desired.host.clone(), agents.clone()).trusted(reports.clone());
-    let (peers, slaves) = (asking(&goals.borrow().agents), asking(&goals.borrow().borrowers));
+    let (peers, slaves) = (asking(&goals.borrow().agents), asking(&goals.borrow().hosts_of_slaves));
     // Accept only answers made after this agent announced its turn.
     let peers = peers.with_patience(Patience { fresh: Duration::ZERO, ..Patience::default() });
     let (client, orders, looked) = (Client::new(TIMEOUT), (orders, Orders::default()), Instant::now());
@@ -136,7 +136,7 @@ impl Task {
         loop {
             if goals.has_changed().unwrap_or(false) {
                 self.peers.set(goals.borrow().agents.clone());
-                self.slaves.set(goals.borrow().borrowers.clone());
+                self.slaves.set(goals.borrow().hosts_of_slaves.clone());
             }
             let goal = Arc::clone(&goals.borrow_and_update());
             let own = report.borrow_and_update().clone();
@@ -164,7 +164,7 @@ impl Task {
             self.publish(&goal, BTreeMap::new());
             // All are cancel-safe.
             tokio::select! {
-                () = time::sleep(LOOK.saturating_sub(self.looked.elapsed())), if !goal.borrowers.is_empty() => {}
+                () = time::sleep(LOOK.saturating_sub(self.looked.elapsed())), if !goal.hosts_of_slaves.is_empty() => {}
                 changed = report.changed() => if changed.is_err() { return },
                 Some(order) = self.orders.0.recv() => self.orders.1.begin(order, &own),
             }
@@ -182,7 +182,7 @@ impl Task {
 
     /// Returns whether a slave of one of this host's masters is to be restarted. Asks at most every [`LOOK`].
     async fn is_asked(&mut self, goal: &Goal) -> bool {
-        if self.looked.elapsed() < LOOK || goal.borrowers.is_empty() {
+        if self.looked.elapsed() < LOOK || goal.hosts_of_slaves.is_empty() {
             return false;
         }
         let said = self.slaves.others().await;

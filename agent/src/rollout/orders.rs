@@ -7,7 +7,7 @@ use rocketmq_agent_domain::{
         turn::{Phase, Turn, Verb},
     },
     language::Text,
-    rollout::{Record, Stop, Turns, Wish, finding::IN_FLIGHT},
+    rollout::{Record, Stop, TurnOrder, Turns, finding::IN_FLIGHT},
     vocabulary::{Cause, HostName, InstanceName, Role, Timestamp, cause},
 };
 use serde::{Deserialize, Serialize};
@@ -120,14 +120,14 @@ impl Orders {
     }
 
     /// Returns the order that must pass the gate.
-    pub fn wish(&self) -> Option<Wish> {
+    pub fn wish(&self) -> Option<TurnOrder> {
         let wanted = &self.gated.as_ref()?.wanted;
         let verb = match wanted.verb {
             ByHand::Stop => Verb::Stop,
             ByHand::HandOver => Verb::HandOver,
             ByHand::Restart | ByHand::Start => Verb::Restart,
         };
-        Some(Wish { instance: wanted.instance.clone(), verb })
+        Some(TurnOrder { instance: wanted.instance.clone(), verb })
     }
 
     /// Returns the host whose member a person wants as the next master.

@@ -18,12 +18,12 @@ const NAMED: usize = 5;
 
 /// What a receiver knows: the problems, such as `vm2 broker-a slave-lag`, and the masters, such as `vm2 broker-a master`.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Told(BTreeSet<String>);
+pub struct NotifiedState(BTreeSet<String>);
 
 /// Ends the entry of a master. No problem has this id.
 const MASTER: &str = " master";
 
-impl Told {
+impl NotifiedState {
     /// Returns the current state. What waits for its turn, or is only worth knowing, is no problem.
     pub fn now(report: &ClusterReport) -> Self {
         let answering = report.hosts.iter().filter(|view| view.unknown_since.is_none());
@@ -98,8 +98,8 @@ impl Format {
 }
 
 /// Returns the body of the next message; `None` if the receiver knows everything.
-pub fn notice(report: &ClusterReport, told: &Told, format: Format, language: Language) -> Option<Value> {
-    let now = Told::now(report).after(told);
+pub fn notice(report: &ClusterReport, told: &NotifiedState, format: Format, language: Language) -> Option<Value> {
+    let now = NotifiedState::now(report).after(told);
     let moved = now.moved(told);
     let (new, known): (Vec<Point>, Vec<Point>) =
         problems(report).into_iter().partition(|point| !told.0.contains(&key(point)));
@@ -166,8 +166,8 @@ mod tests {
 
     #[test]
     fn each_change_is_told_once_and_its_end_too() {
-        let (report, nothing) = (report(), Told::default());
-        let now = Told::now(&report);
+        let (report, nothing) = (report(), NotifiedState::default());
+        let now = NotifiedState::now(&report);
         assert!(now.0.len() > 1, "{now:?}");
         let said = notice(&report, &nothing, Format::Slack, Language::English).unwrap();
         let text = said["text"].as_str().unwrap();
@@ -184,7 +184,7 @@ mod tests {
     #[test]
     fn a_master_that_moves_is_told_and_one_that_is_away_is_not() {
         let report = report();
-        let now = Told::now(&report);
+        let now = NotifiedState::now(&report);
         let (group, host) = now.masters().next().unwrap();
         let entry = format!("{host} {group}{MASTER}");
         let mut elsewhere = now.clone();

@@ -12,7 +12,7 @@ pub const LOST_AFTER: Duration = Duration::from_secs(10);
 
 /// What another host says of the host that is silent here.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum Word {
+pub enum Testimony {
     /// Nothing on the host answers there either.
     Silent,
     /// Something on the host answers, if only with a refused connection.
@@ -23,9 +23,9 @@ pub enum Word {
 
 /// Returns whether the host is lost. If there are other hosts, at least one must also find it silent, and none may find
 /// it alive.
-pub fn is_lost(silent_for: Duration, others: &[Word]) -> bool {
-    let agreed = others.is_empty() || others.contains(&Word::Silent);
-    silent_for >= LOST_AFTER && agreed && !others.contains(&Word::Alive)
+pub fn is_lost(silent_for: Duration, others: &[Testimony]) -> bool {
+    let agreed = others.is_empty() || others.contains(&Testimony::Silent);
+    silent_for >= LOST_AFTER && agreed && !others.contains(&Testimony::Alive)
 }
 
 /// Returns whether enough groups keep their master. A host that misses more than half of them is more likely cut off
@@ -40,11 +40,11 @@ mod tests {
 
     #[test]
     fn a_host_is_lost_when_all_who_can_look_find_it_silent() {
-        let silent = |others: &[Word]| is_lost(LOST_AFTER, others);
+        let silent = |others: &[Testimony]| is_lost(LOST_AFTER, others);
         assert!(silent(&[]), "of two hosts only one is left to look");
-        assert!(silent(&[Word::Silent]) && silent(&[Word::Unknown, Word::Silent]));
-        assert!(!silent(&[Word::Unknown]), "nobody alone where three could look");
-        assert!(!silent(&[Word::Silent, Word::Alive]));
+        assert!(silent(&[Testimony::Silent]) && silent(&[Testimony::Unknown, Testimony::Silent]));
+        assert!(!silent(&[Testimony::Unknown]), "nobody alone where three could look");
+        assert!(!silent(&[Testimony::Silent, Testimony::Alive]));
         assert!(!is_lost(LOST_AFTER - Duration::from_secs(1), &[]));
     }
 

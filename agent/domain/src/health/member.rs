@@ -292,7 +292,7 @@ mod tests {
         assert_eq!(ids(&report.reasons), ["namesrv-not-told", "config-differs"]);
         assert_eq!(report.role, Role::Master, "those that it was told of say so");
         report.restart_pending = true;
-        crate::rollout::forgive(&mut report);
+        crate::rollout::excuse_pending_restart(&mut report);
         assert_eq!(report.state, State::Ready);
     }
 

@@ -8,12 +8,12 @@ pub const READ_ONLY: &str = "4";
 
 /// The note that the agent fences a master. It is on disk before a process or a broker.conf has the fence.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Taken {
+pub struct FenceNote {
     /// A process, and the permission that a person had given it before the fence.
     by_hand: Option<(u32, String)>,
 }
 
-impl Taken {
+impl FenceNote {
     /// Returns the note for fencing a process that runs with the permission `has`.
     pub fn of(before: Option<&Self>, pid: u32, has: &str) -> Self {
         match (before, has) {
@@ -35,7 +35,7 @@ pub fn writes(permission: &str) -> bool {
 }
 
 /// Returns the permission that a process should have. Without a note the agent changes nothing.
-pub fn wanted<'p>(is_fenced: bool, note: Option<&'p Taken>, pid: u32, has: &'p str) -> &'p str {
+pub fn wanted<'p>(is_fenced: bool, note: Option<&'p FenceNote>, pid: u32, has: &'p str) -> &'p str {
     match note {
         Some(_) if is_fenced && writes(has) => READ_ONLY,
         Some(note) if !is_fenced && has == READ_ONLY => note.unfenced(pid),

@@ -200,17 +200,17 @@ fn what_waits_for_a_restart_is_no_reason_while_that_is_pending() {
     };
     let mut report = judged("2m-2s-sync", "broker-a", changed);
     assert_eq!(ids(&report.reasons), ["namesrv-not-told", "config-differs"]);
-    crate::rollout::forgive(&mut report);
+    crate::rollout::excuse_pending_restart(&mut report);
     assert_eq!(report.state, State::NotReady);
     report.restart_pending = true;
-    crate::rollout::forgive(&mut report);
+    crate::rollout::excuse_pending_restart(&mut report);
     assert_eq!((report.state, ids(&report.warnings)), (State::Ready, vec!["namesrv-not-told"]));
     let mut gone = judged("2m-2s-sync", "broker-a", |facts| {
         changed(facts);
         lowered(facts);
     });
     gone.restart_pending = true;
-    crate::rollout::forgive(&mut gone);
+    crate::rollout::excuse_pending_restart(&mut gone);
     assert_eq!((gone.state, ids(&gone.reasons)), (State::NotReady, vec!["sync-lowered"]));
 }
 

@@ -7,7 +7,7 @@ use super::{
 use crate::{
     health::{report::InstanceReport, turn::Phase},
     placement::Placement,
-    rollout::{self, Seat},
+    rollout::{self, InstanceRef},
     vocabulary::{Boot, BrokerName, HostName, Role},
 };
 use std::{collections::BTreeMap, time::Duration};
@@ -17,7 +17,7 @@ const SILENCE: Duration = Duration::from_secs(20);
 
 /// Returns the instances of each phase, of one group or of all. A slave stops after its master, so that it has
 /// everything. Both start together, because each may wait for the other.
-pub fn of(placement: &Placement, group: Option<&BrokerName>, verb: &Verb) -> Vec<Vec<Seat>> {
+pub fn of(placement: &Placement, group: Option<&BrokerName>, verb: &Verb) -> Vec<Vec<InstanceRef>> {
     let phase = |role| match role {
         Role::Namesrv | Role::Controller => 0,
         Role::Master if *verb == Verb::Stop => 2,
@@ -25,7 +25,7 @@ pub fn of(placement: &Placement, group: Option<&BrokerName>, verb: &Verb) -> Vec
         _ => 3,
     };
     let mut phases = vec![Vec::new(); 4];
-    let is_meant = |seat: &Seat| group.is_none_or(|group| seat.instance.as_str() == group.as_str());
+    let is_meant = |seat: &InstanceRef| group.is_none_or(|group| seat.instance.as_str() == group.as_str());
     rollout::order(placement).into_iter().filter(is_meant).for_each(|seat| phases[phase(seat.role)].push(seat));
     phases.retain(|phase| !phase.is_empty());
     if *verb == Verb::Stop {

@@ -14,13 +14,13 @@ use crate::{
 use std::fmt::Display;
 
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub struct Seat {
+pub struct InstanceRef {
     pub host: HostName,
     pub instance: InstanceName,
     pub role: Role,
 }
 
-impl Seat {
+impl InstanceRef {
     /// Returns the values that name this instance in a finding.
     fn values(&self) -> [(&'static str, Value<'_>); 3] {
         let role: &dyn Display = if self.role == Role::Namesrv { &"NameServer" } else { &self.role };
@@ -29,7 +29,7 @@ impl Seat {
     }
 }
 
-impl std::fmt::Display for Seat {
+impl std::fmt::Display for InstanceRef {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
         match self.role {
             Role::Namesrv => write!(f, "{}", text!("the NameServer on {}", "{} 上的 NameServer", self.host)),
@@ -43,23 +43,23 @@ impl std::fmt::Display for Seat {
 /// and the other services. Within each kind they follow the placement. A proxy of a newer release may send requests
 /// that an older broker does not know, so proxies come late. The slave and the master of a group are as far apart as
 /// there are groups. [`obstacle`] moves elected leaders to the end of their kind.
-pub fn order(placement: &Placement) -> Vec<Seat> {
-    let namesrvs = placement.namesrvs.iter().map(|seat| Seat {
+pub fn order(placement: &Placement) -> Vec<InstanceRef> {
+    let namesrvs = placement.namesrvs.iter().map(|seat| InstanceRef {
         host: seat.host.clone(),
         instance: InstanceName::namesrv(),
         role: Role::Namesrv,
     });
-    let controllers = placement.controllers.iter().filter(|seat| !seat.in_namesrv).map(|seat| Seat {
+    let controllers = placement.controllers.iter().filter(|seat| !seat.in_namesrv).map(|seat| InstanceRef {
         host: seat.host.clone(),
         instance: InstanceName::controller(),
         role: Role::Controller,
     });
     let brokers = |role| {
         let seats = placement.brokers.iter().filter(move |seat| seat.role() == role);
-        seats.map(|seat| Seat { host: seat.host.clone(), instance: seat.instance(), role: seat.role() })
+        seats.map(|seat| InstanceRef { host: seat.host.clone(), instance: seat.instance(), role: seat.role() })
     };
     let brokers = brokers(Role::Slave).chain(brokers(Role::Member)).chain(brokers(Role::Master));
-    let services = placement.services.iter().map(|seat| Seat {
+    let services = placement.services.iter().map(|seat| InstanceRef {
         host: seat.host.clone(),
         instance: InstanceName::service(seat.role),
         role: seat.role,
@@ -68,12 +68,12 @@ pub fn order(placement: &Placement) -> Vec<Seat> {
 }
 
 /// Returns the order in which a roll-out restarts all instances. A master that is drained for its slave follows it at once.
-pub fn in_turn(placement: &Placement, needs_every_slave: bool) -> Vec<Seat> {
-    let (masters, mut seats): (Vec<Seat>, Vec<Seat>) =
+pub fn in_turn(placement: &Placement, needs_every_slave: bool) -> Vec<InstanceRef> {
+    let (masters, mut seats): (Vec<InstanceRef>, Vec<InstanceRef>) =
         order(placement).into_iter().partition(|it| it.role == Role::Master);
     let follows = needs_every_slave && masters.len() > 1;
     for master in masters {
-        let is_before = |it: &Seat| it.role.is_broker() && (!follows || it.instance == master.instance);
+        let is_before = |it: &InstanceRef| it.role.is_broker() && (!follows || it.instance == master.instance);
         let last = seats.iter().rposition(is_before).or_else(|| seats.iter().rposition(|it| !it.role.is_service()));
         seats.insert(last.map_or(0, |last| last + 1), master);
     }
@@ -155,7 +155,7 @@ pub(super) fn is_lost(instance: &InstanceReport) -> bool {
 }
 
 /// Returns a cause if no other instance could serve meanwhile.
-fn only_one(verb: Verb, me: &Seat, facts: &Facts<'_>) -> Option<Cause> {
+fn only_one(verb: Verb, me: &InstanceRef, facts: &Facts<'_>) -> Option<Cause> {
     if facts.order.iter().any(|seat| seat != me && seat.role == me.role && !facts.is_retiring(&seat.instance)) {
         return None;
     }
@@ -172,7 +172,7 @@ type Value<'v> = Option<&'v dyn Display>;
 
 /// Returns the command that restarts an instance by hand, if the roll-out itself wants the restart. For an operator's
 /// order, the command line explains what to do.
-fn by_hand(verb: Verb, me: &Seat) -> [(&str, Value<'_>); 2] {
+fn by_hand(verb: Verb, me: &InstanceRef) -> [(&str, Value<'_>); 2] {
     let is_due = verb == Verb::Renew;
     [("host", is_due.then_some(&me.host as _)), ("instance", is_due.then_some(&me.instance as _))]
 }
@@ -195,7 +195,7 @@ pub(super) fn host_obstacle(own: &HostReport, view: &HostView) -> Option<Cause> 
 }
 
 /// Returns whether an instance is an elected leader.
-fn leads(seat: &Seat, instance: &InstanceReport) -> bool {
+fn leads(seat: &InstanceRef, instance: &InstanceReport) -> bool {
     match seat.role {
         // A NameServer may have a controller inside.
         Role::Controller | Role::Namesrv => instance.leader == Some(true),
@@ -205,7 +205,13 @@ fn leads(seat: &Seat, instance: &InstanceReport) -> bool {
 }
 
 /// Of two announcements, the one that is first in `order` wins. That order never changes; the order of turns may.
-fn in_flight(seat: &Seat, instance: &InstanceReport, is_first: bool, me: &Seat, phase: Phase) -> Option<Cause> {
+fn in_flight(
+    seat: &InstanceRef,
+    instance: &InstanceReport,
+    is_first: bool,
+    me: &InstanceRef,
+    phase: Phase,
+) -> Option<Cause> {
     let turn = instance.rollout.as_ref()?;
     let drains_for_me = turn.verb == Verb::Lend && seat.instance == me.instance;
     let in_the_way = match turn.phase {
@@ -219,7 +225,7 @@ fn in_flight(seat: &Seat, instance: &InstanceReport, is_first: bool, me: &Seat, 
     })
 }
 
-pub(super) fn instance_of<'r>(report: &'r HostReport, seat: &Seat) -> Option<&'r InstanceReport> {
+pub(super) fn instance_of<'r>(report: &'r HostReport, seat: &InstanceRef) -> Option<&'r InstanceReport> {
     report.instances.iter().find(|it| {
         let is_its = it.role == seat.role || (seat.role == Role::Member && it.role.is_broker());
         it.instance == seat.instance && is_its

@@ -5,7 +5,7 @@
 //! be lost. Groups whose masters the controllers elect do the same.
 
 use super::{
-    Seat,
+    InstanceRef,
     drain::drain,
     finding,
     gate::{host_obstacle, instance_of, obstacle},
@@ -33,14 +33,14 @@ pub(super) fn is_wanted(facts: &Facts<'_>) -> bool {
     facts.sync && has_several_groups(facts.order.iter().filter(|seat| !facts.is_retiring(&seat.instance)))
 }
 
-pub(super) fn has_several_groups<'o>(order: impl Iterator<Item = &'o Seat>) -> bool {
+pub(super) fn has_several_groups<'o>(order: impl Iterator<Item = &'o InstanceRef>) -> bool {
     let mut groups = order.filter(|seat| seat.role.is_broker()).map(|seat| &seat.instance);
     let first = groups.next();
     groups.any(|group| Some(group) != first)
 }
 
 /// Returns the hosts whose slaves may need a master on `host` to drain.
-pub fn borrowers<'o>(order: &'o [Seat], host: &'o HostName) -> impl Iterator<Item = &'o HostName> {
+pub fn hosts_of_slaves<'o>(order: &'o [InstanceRef], host: &'o HostName) -> impl Iterator<Item = &'o HostName> {
     let own = order.iter().filter(move |seat| seat.host == *host && matches!(seat.role, Role::Master | Role::Member));
     own.flat_map(move |seat| others_of(order, &seat.instance, host)).map(|seat| &seat.host)
 }
@@ -51,7 +51,7 @@ pub fn asks(report: &HostReport) -> bool {
 }
 
 /// Returns whether this host's master in that seat must drain for its slave.
-pub(super) fn is_due(seat: &Seat, facts: &Facts<'_>) -> bool {
+pub(super) fn is_due(seat: &InstanceRef, facts: &Facts<'_>) -> bool {
     let leads = || instance_of(facts.own, seat).is_some_and(|it| it.role == Role::Master);
     let is_own_master = seat.role.is_broker() && seat.host == facts.own.host && leads();
     is_own_master && is_wanted(facts) && slave(&seat.instance, facts) == Slave::Moves(Phase::MasterDrains)
@@ -143,7 +143,7 @@ fn slave(name: &InstanceName, facts: &Facts<'_>) -> Slave {
     slaves.max_by_key(weight).unwrap_or(Slave::Rests)
 }
 
-fn state(seat: &Seat, facts: &Facts<'_>) -> Slave {
+fn state(seat: &InstanceRef, facts: &Facts<'_>) -> Slave {
     let Some(view) = facts.hosts.iter().find(|view| view.host == seat.host) else { return Slave::Silent };
     let report = match (&view.report, view.unknown_since) {
         (Some(report), None) => report,
@@ -181,7 +181,11 @@ fn others(name: &InstanceName, facts: &Facts<'_>) -> Others {
 }
 
 /// Returns the members of a broker group on other hosts.
-fn others_of<'o>(order: &'o [Seat], group: &InstanceName, own: &HostName) -> impl Iterator<Item = &'o Seat> {
+fn others_of<'o>(
+    order: &'o [InstanceRef],
+    group: &InstanceName,
+    own: &HostName,
+) -> impl Iterator<Item = &'o InstanceRef> {
     order.iter().filter(move |seat| seat.role.is_broker() && seat.instance == *group && seat.host != *own)
 }
 

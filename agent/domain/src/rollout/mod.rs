@@ -12,8 +12,8 @@ mod lend;
 mod record;
 mod step;
 
-pub use gate::{Seat, in_turn, obstacle, order};
-pub use lend::{asks, borrowers};
+pub use gate::{InstanceRef, in_turn, obstacle, order};
+pub use lend::{asks, hosts_of_slaves};
 pub use record::{Act, Facts, Record, StepResult};
 pub use step::{resumed, step};
 
@@ -35,7 +35,7 @@ use std::{
 
 /// An operator's order for one instance of this host; it passes the same checks as a roll-out.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub struct Wish {
+pub struct TurnOrder {
     pub instance: InstanceName,
     pub verb: Verb,
 }
@@ -70,7 +70,7 @@ pub fn awaits_operator(report: &InstanceReport, restart: Restart) -> bool {
 }
 
 /// Removes reasons that only the pending restart can cure, because they must not block that restart.
-pub fn forgive(report: &mut InstanceReport) {
+pub fn excuse_pending_restart(report: &mut InstanceReport) {
     if !report.restart_pending {
         return;
     }
@@ -88,7 +88,7 @@ pub fn forgive(report: &mut InstanceReport) {
 }
 
 /// Returns the master that must take no sends for the turn in progress, if there is one.
-pub fn holds(record: Option<&Record>, order: &[Seat]) -> BTreeMap<InstanceName, Hold> {
+pub fn holds(record: Option<&Record>, order: &[InstanceRef]) -> BTreeMap<InstanceName, Hold> {
     let hold = |record: &Record| {
         let is_elected = order.iter().any(|seat| seat.instance == record.instance && seat.role == Role::Member);
         match record.phase {

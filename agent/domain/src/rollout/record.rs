@@ -1,6 +1,6 @@
 //! The record of an agent's work on one instance, the facts for a step, and the result of a step.
 
-use super::{Seat, Wish};
+use super::{InstanceRef, TurnOrder};
 use crate::{
     cluster_file::choices::Restart,
     health::{
@@ -65,9 +65,9 @@ pub struct Facts<'f> {
     /// Why all turns are paused; `None` if they are not.
     pub paused: Option<&'f Cause>,
     /// The operator's order for an instance of this host.
-    pub wish: Option<&'f Wish>,
+    pub wish: Option<&'f TurnOrder>,
     /// All instances of the cluster, in order.
-    pub order: &'f [Seat],
+    pub order: &'f [InstanceRef],
     /// The report that this host's agent published last.
     pub own: &'f HostReport,
     /// The latest views of all hosts.

@@ -2,7 +2,7 @@
 //! and the one thing to do. The [`Record`] must survive the agent, so it is on disk before the agent acts on it.
 
 use super::{
-    Seat,
+    InstanceRef,
     drain::{drain, hand_over, restore},
     finding,
     gate::{is_lost, obstacle},
@@ -76,7 +76,7 @@ pub fn step(record: Option<Record>, facts: &Facts<'_>, before: &BTreeMap<Instanc
     StepResult { record, act, turns, wished }
 }
 
-fn announce(seat: &Seat, verb: Verb, facts: &Facts<'_>) -> Option<Record> {
+fn announce(seat: &InstanceRef, verb: Verb, facts: &Facts<'_>) -> Option<Record> {
     let (address, permission) = facts.endpoints.get(&seat.instance)?.clone();
     let seen = instance(facts, &seat.instance)?;
     let pid = seen.pid?;

@@ -6,7 +6,7 @@ use crate::{
     health::{
         cut_off::CutOff,
         fence::{self, Fence, Fences, Process, Shown},
-        permission::{self, Taken},
+        permission::{self, FenceNote},
     },
     rocketmq::online::{FENCED, PERMISSION},
     vocabulary::Role,
@@ -71,7 +71,7 @@ impl Gate {
         let is_fenced = !fences.is_empty() && facts.instance.launch.role != Role::Slave;
         let waits = fences.len() == 1 && self.drained_at.is_some_and(|since| facts.now < since + BALANCERS_FIRST);
         let has = permission_in(config);
-        let next = (is_fenced && !waits).then(|| Taken::of(facts.note, facts.pid, has));
+        let next = (is_fenced && !waits).then(|| FenceNote::of(facts.note, facts.pid, has));
         let wanted = permission::wanted(is_fenced, next.as_ref().or(facts.note), facts.pid, has);
         let permission = (wanted != has && !waits).then(|| wanted.to_owned());
         // A value that somebody else has set stays.

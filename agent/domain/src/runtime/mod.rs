@@ -16,7 +16,7 @@ use crate::{
         durability::Step,
         facts::BrokerFacts,
         fence::{self, Fences},
-        permission::Taken,
+        permission::FenceNote,
         report::HostReport,
     },
     rocketmq::online::{Due, Live, OnlineConfig, OnlineKey, due},
@@ -45,7 +45,7 @@ pub struct Facts<'f> {
     pub config: &'f Config,
     pub fences: fence::Facts,
     /// The note that the agent fences it.
-    pub note: Option<&'f Taken>,
+    pub note: Option<&'f FenceNote>,
     /// It continues a branch that its slaves may not be on.
     pub has_forked: bool,
     /// The answers of the other agents, if [`needs_hosts`].
@@ -65,7 +65,7 @@ impl Facts<'_> {
 /// One write to a broker, or to a note about it.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Action {
-    NoteFence(Taken),
+    NoteFence(FenceNote),
     /// Both keys change in one request: the broker registers after it has taken them, so no route shows it writable
     /// while it refuses. The permission may change only while the note is on disk.
     SetFence {

@@ -22,7 +22,7 @@ use rocketmq_agent_domain::{
         step::{self, Memory, Order, Question, Step, Verb},
     },
     register::document::{Change, intent::Aim},
-    rollout::{self, Record, Wish},
+    rollout::{self, Record, TurnOrder},
     vocabulary::{Cause, Fact, InstanceName, Line, Timestamp},
 };
 use std::{collections::BTreeMap, rc::Rc, time::Duration};
@@ -37,7 +37,7 @@ pub struct Agent {
     pub turns: BTreeMap<InstanceName, Turn>,
     pub gates: BTreeMap<String, Gate>,
     runs: BTreeMap<String, Run>,
-    wish: Option<Wish>,
+    wish: Option<TurnOrder>,
     /// The last report of each host, and since when the host has been silent.
     peers: BTreeMap<usize, (Option<Rc<HostReport>>, Option<Timestamp>)>,
 }
@@ -180,7 +180,7 @@ impl World {
         match order.verb {
             Verb::HandOver(_) if unit.process.is_none() => {}
             Verb::HandOver(_) => {
-                host.agent.wish = Some(Wish { instance: order.instance.clone(), verb: turn::Verb::HandOver });
+                host.agent.wish = Some(TurnOrder { instance: order.instance.clone(), verb: turn::Verb::HandOver });
             }
             Verb::Stop => {
                 unit.is_held = true;

@@ -10,7 +10,7 @@ use rocketmq_agent_domain::{
     desired::Instance,
     health::{
         fence::{self, Fences},
-        permission::Taken,
+        permission::FenceNote,
     },
     placement::timeline::FIRST,
     rocketmq::flush::Flush,
@@ -43,7 +43,7 @@ pub struct Store {
     pub is_promoted: bool,
     pub branches: Branches,
     /// The note that the agent fences it.
-    pub taken: Option<Taken>,
+    pub taken: Option<FenceNote>,
     pub rewind: Option<Rewind>,
     /// Why the other member is known to have more.
     pub lacks: Option<Cause>,

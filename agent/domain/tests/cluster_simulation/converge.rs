@@ -78,7 +78,7 @@ impl World {
         let is_old = |it: &crate::broker::Process| !it.is_stopping && it.fingerprint != instance.launch.fingerprint;
         report.restart_pending = unit.process.as_ref().is_some_and(is_old);
         report.rollout = host.agent.turns.get(name).cloned();
-        rollout::forgive(&mut report);
+        rollout::excuse_pending_restart(&mut report);
         health::drained::judge(host.drained(), instance, facts, (clock, |_| String::new()), &mut report);
         if report.role == Role::Slave {
             let (now, unit) = (self.now, self.unit_mut(at, name.as_str()));

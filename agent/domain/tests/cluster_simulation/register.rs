@@ -18,7 +18,7 @@ use rocketmq_agent_domain::{
             intent::{Aim, Intent, Outcome},
         },
     },
-    rollout::{self, Seat},
+    rollout::{self, InstanceRef},
     topology::{Topology, read},
     vocabulary::{HostName, Line, Size},
 };
@@ -34,7 +34,7 @@ pub struct Goal {
     pub entry: Entry,
     pub topology: Rc<Topology>,
     pub desired: BTreeMap<HostName, Rc<Desired>>,
-    pub order: Vec<Seat>,
+    pub order: Vec<InstanceRef>,
     pub file_digest: Line,
     pub placement_digest: Line,
 }

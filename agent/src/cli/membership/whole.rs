@@ -23,7 +23,7 @@ use rocketmq_agent_domain::{
         step::{Edit, Verb},
     },
     register::document::intent::Aim,
-    rollout::Seat,
+    rollout::InstanceRef,
     vocabulary::HostName,
 };
 use std::{
@@ -38,7 +38,7 @@ const BETWEEN: Duration = Duration::from_millis(500);
 
 impl Committed {
     /// Shows the phases of the hosts that answer, and returns them.
-    fn phases(&self, verb: &Verb) -> anyhow::Result<Vec<Vec<Seat>>> {
+    fn phases(&self, verb: &Verb) -> anyhow::Result<Vec<Vec<InstanceRef>>> {
         let mut phases = phases::of(self.document().placement(), None, verb);
         phases.iter_mut().for_each(|phase| phase.retain(|seat| self.answers(&seat.host)));
         phases.retain(|phase| !phase.is_empty());
@@ -141,7 +141,12 @@ impl Committed {
 }
 
 /// Gives an order to the instances of one phase after the other.
-async fn in_turn(settings: &Settings, phases: Vec<Vec<Seat>>, verb: ByHand, message: &str) -> anyhow::Result<()> {
+async fn in_turn(
+    settings: &Settings,
+    phases: Vec<Vec<InstanceRef>>,
+    verb: ByHand,
+    message: &str,
+) -> anyhow::Result<()> {
     for phase in phases {
         let ended = join_all(phase.iter().map(|seat| order(settings, seat, verb, message))).await;
         let refused: Vec<Text> = ended.into_iter().filter_map(Result::err).collect();
@@ -153,7 +158,7 @@ async fn in_turn(settings: &Settings, phases: Vec<Vec<Seat>>, verb: ByHand, mess
 }
 
 /// Gives an order, and waits until it is carried out. Returns why it is not.
-async fn order(settings: &Settings, seat: &Seat, verb: ByHand, message: &str) -> Result<(), Text> {
+async fn order(settings: &Settings, seat: &InstanceRef, verb: ByHand, message: &str) -> Result<(), Text> {
     let (host, name, client) = (&seat.host, &seat.instance, Client::new(settings.control_socket.clone()));
     let why = match orders::now(client, Some(host), name.clone(), verb, message).await {
         Ok(Some(words)) => {

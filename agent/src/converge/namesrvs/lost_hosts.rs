@@ -13,7 +13,7 @@ use rocketmq_agent_domain::{
     desired::Desired,
     health::{
         facts::ServiceFacts,
-        lost_host::{LOST_AFTER, Word, is_lost, may_go},
+        lost_host::{LOST_AFTER, Testimony, is_lost, may_go},
     },
     language::Text,
     placement::MASTER_ID,
@@ -134,12 +134,12 @@ fn is_silent(reached: &Reached) -> bool {
 }
 
 /// Asks another agent whether it reaches that host.
-async fn ask(agent: SocketAddr, host: &HostName) -> Word {
+async fn ask(agent: SocketAddr, host: &HostName) -> Testimony {
     match reach::ask(agent, host.as_str()).await {
         Ok(reached) if !reached.is_empty() => match reached.iter().all(is_silent) {
-            true => Word::Silent,
-            false => Word::Alive,
+            true => Testimony::Silent,
+            false => Testimony::Alive,
         },
-        _ => Word::Unknown,
+        _ => Testimony::Unknown,
     }
 }

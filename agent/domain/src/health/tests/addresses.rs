@@ -14,7 +14,7 @@ fn a_broker_whose_address_is_about_to_change_is_found_where_it_was_started() {
     let mut report = judge_instance(&instance, &running(), Some(&ServiceFacts::Broker(Box::new(facts))));
     assert_eq!(ids(&report.reasons), ["config-differs"]);
     report.restart_pending = true;
-    crate::rollout::forgive(&mut report);
+    crate::rollout::excuse_pending_restart(&mut report);
     assert_eq!(report.state, State::Ready);
 }
 
@@ -25,7 +25,7 @@ fn a_lost_address_makes_a_broker_unready_but_no_slave_that_waits_for_its_turn() 
         let mut report = judged("2m-2s-sync", name, |facts| facts.lost_address = "10.9.9.9".parse().ok());
         assert_eq!(ids(&report.reasons), ["address-lost"]);
         report.restart_pending = true;
-        crate::rollout::forgive(&mut report);
+        crate::rollout::excuse_pending_restart(&mut report);
         assert_eq!(report.state, state, "{name}");
     }
 }

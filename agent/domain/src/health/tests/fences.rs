@@ -5,7 +5,7 @@ use crate::{
     desired::send_fence,
     health::{
         fence::{Facts, Fence, Fences, Process, Shown, reasons, refuses, tell},
-        permission::{Taken, wanted},
+        permission::{FenceNote, wanted},
         turn::Hold,
     },
     rocketmq::online::FENCED,
@@ -128,9 +128,9 @@ fn the_fence_of_a_newer_agent_leaves_its_report_readable() {
 
 #[test]
 fn the_agent_gives_back_the_permission_that_it_took() {
-    let note = Taken::of(None, 7, "6");
+    let note = FenceNote::of(None, 7, "6");
     assert_eq!(wanted(true, Some(&note), 7, "6"), "4");
-    assert_eq!(Taken::of(Some(&note), 7, "4"), note);
+    assert_eq!(FenceNote::of(Some(&note), 7, "4"), note);
     assert_eq!([7, 8].map(|pid| wanted(false, Some(&note), pid, "4")), ["6"; 2]);
     assert_eq!(wanted(true, None, 7, "6"), "6", "nobody would give it back");
 }
@@ -138,11 +138,11 @@ fn the_agent_gives_back_the_permission_that_it_took() {
 #[test]
 fn a_permission_that_a_person_removed_stays_removed_while_the_process_lives() {
     assert_eq!(wanted(false, None, 7, "4"), "4");
-    let note = Taken::of(None, 7, "4");
-    assert_eq!(wanted(false, Some(&Taken::of(Some(&note), 7, "4")), 7, "4"), "4");
+    let note = FenceNote::of(None, 7, "4");
+    assert_eq!(wanted(false, Some(&FenceNote::of(Some(&note), 7, "4")), 7, "4"), "4");
     assert_eq!(wanted(false, Some(&note), 8, "4"), "6", "the next process has the fence from its file");
-    assert_eq!(wanted(false, Some(&Taken::of(None, 7, "2")), 7, "4"), "2");
-    let note = Taken::default();
+    assert_eq!(wanted(false, Some(&FenceNote::of(None, 7, "2")), 7, "4"), "2");
+    let note = FenceNote::default();
     assert_eq!([true, false].map(|is_fenced| wanted(is_fenced, Some(&note), 7, "0")), ["0"; 2]);
 }
 

@@ -67,7 +67,7 @@ fn a_master_is_drained_for_its_slave_only_where_another_takes_sends() {
     let one = World::with("2m-2s-sync", 2, "");
     for (mut world, groups) in [(one, 1), (World::in_mode("2m-2s-async", 2), 2)] {
         if groups == 1 {
-            let of_a = |seat: &Seat| !seat.role.is_broker() || seat.instance.as_str() == "broker-a";
+            let of_a = |seat: &InstanceRef| !seat.role.is_broker() || seat.instance.as_str() == "broker-a";
             world.order.retain(of_a);
             for agent in &mut world.agents {
                 agent.truth.instances.retain(|it| !it.role.is_broker() || it.instance.as_str() == "broker-a");

@@ -31,7 +31,7 @@ pub struct Agent {
     pub silent: BTreeMap<HostName, Timestamp>,
     pub permission: BTreeMap<InstanceName, String>,
     /// The order that an operator at its terminal waits for.
-    pub wish: Option<Wish>,
+    pub wish: Option<TurnOrder>,
     /// Instances that were stopped by hand.
     pub held: BTreeSet<InstanceName>,
     pub paused: Option<Cause>,
@@ -39,7 +39,7 @@ pub struct Agent {
 }
 
 pub struct World {
-    pub order: Vec<Seat>,
+    pub order: Vec<InstanceRef>,
     pub agents: Vec<Agent>,
     pub now: Timestamp,
     pub next_pid: u32,

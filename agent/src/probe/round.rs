@@ -60,7 +60,7 @@ struct ReadBack {
 }
 
 /// Keeps connections, and answers that need not be asked for in every round.
-pub(super) struct Asker {
+pub(super) struct Prober {
     client: Client,
     /// The client for instances that serve web pages; `None` if it could not be set up.
     web: Option<reqwest::Client>,
@@ -75,7 +75,7 @@ pub(super) struct Asker {
     began: Instant,
 }
 
-impl Default for Asker {
+impl Default for Prober {
     fn default() -> Self {
         Self {
             client: Client::new(TIMEOUT),
@@ -93,7 +93,7 @@ impl Default for Asker {
 }
 
 /// The answers of one instance.
-struct Asked {
+struct InstanceAnswers {
     facts: ServiceFacts,
     /// The configuration, if it was read in this round.
     config: Option<BTreeMap<String, String>>,
@@ -101,7 +101,7 @@ struct Asked {
     answered: bool,
 }
 
-impl Asker {
+impl Prober {
     /// Asks every running instance. Also returns whether a NameServer has a master of the cluster.
     pub(super) async fn round(&mut self, desired: &Desired, pids: &Pids) -> (Services, Fact<bool>) {
         acl::renew(&self.client, desired);
@@ -120,7 +120,7 @@ impl Asker {
         });
         let asked = join_all(asked).await;
         let mut services = Services::new();
-        for ((instance, pid), Asked { mut facts, config, answered }) in running.into_iter().zip(asked) {
+        for ((instance, pid), InstanceAnswers { mut facts, config, answered }) in running.into_iter().zip(asked) {
             let name = instance.launch.instance.clone();
             let answered = answered || config.is_some();
             if let Some(config) = config {
@@ -210,14 +210,14 @@ impl Asker {
         views: &Views,
         controllers: &Controllers,
         ha: &BTreeMap<InstanceName, Vec<Fact<HaConnection>>>,
-    ) -> Asked {
+    ) -> InstanceAnswers {
         let Some(expected) = &instance.broker else {
             if instance.launch.role == Role::Controller {
                 let (facts, answered) = controllers.facts(instance.address);
-                return Asked { facts: ServiceFacts::Controller(facts), config: None, answered };
+                return InstanceAnswers { facts: ServiceFacts::Controller(facts), config: None, answered };
             }
             let (facts, answered) = services::ask(&self.client, self.web.as_ref(), instance).await;
-            return Asked { facts, config: None, answered };
+            return InstanceAnswers { facts, config: None, answered };
         };
         let broker = Broker::new(&self.client, instance.address.to_string(), TIMEOUT);
         let connections = ha.get(&instance.launch.instance).map_or(&[][..], Vec::as_slice);
@@ -274,7 +274,7 @@ impl Asker {
             missing_topics: BTreeSet::new(),
             lost_address,
         };
-        Asked { facts: ServiceFacts::Broker(Box::new(facts)), config: read, answered }
+        InstanceAnswers { facts: ServiceFacts::Broker(Box::new(facts)), config: read, answered }
     }
 
     /// Asks the other members of a group that elects its master. The member itself is asked first, so that timing never
@@ -307,11 +307,11 @@ impl Asker {
         desired: &Desired,
         namesrvs: &Namesrvs,
         controllers: &Controllers,
-    ) -> Asked {
+    ) -> InstanceAnswers {
         let is_new = || is_new(self.tracks.get(&instance.launch.instance), pid, Instant::now());
         let (lacks, answered) = namesrvs.facts(&self.client, instance.address, desired, is_new).await;
         let inside = instance.launch.controller_inside().map(|address| controllers.facts(address).0);
-        Asked { facts: ServiceFacts::Namesrv(lacks, inside), config: None, answered }
+        InstanceAnswers { facts: ServiceFacts::Namesrv(lacks, inside), config: None, answered }
     }
 }
 
