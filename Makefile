@@ -221,6 +221,12 @@ demo: setup build ## A whole cluster on this machine, to look at: tests/demo.sh
 clean-demo: ## Remove what it wrote
 	tests/demo.sh clean
 
+target/bench/%/rocketmq-agent:
+	rm -rf $(@D) && mkdir -p $(@D)/tree
+	git archive $* | tar -x -C $(@D)/tree
+	cd $(@D)/tree && cargo build --release --locked --target-dir target --bin rocketmq-agent
+	mv $(@D)/tree/target/release/rocketmq-agent $@ && rm -rf $(@D)/tree
+
 bench: release ## Measure the agent: tests/bench/run.sh
 	tests/bench/run.sh
 

@@ -1,44 +1,45 @@
-"""What the agent takes while nothing happens: memory and CPU over a minute, beside an idle nginx. The last rows are of a
-cluster with many topics and consumer groups."""
+"""What the agent takes while nothing happens: memory and CPU, beside the first release in the same cluster. The last rows
+are of a cluster with many topics and consumer groups."""
+import os
 import time
 
 import lab
 
 SECONDS = 60
+FIRST = os.environ.get("BESIDE", lab.ROOT / "target/bench/8194ca7/rocketmq-agent")
 TOPICS, GROUPS = 5000, 2000
 HEAPS = '[namesrv]\nheap = "96M"\n[broker]\nheap = "192M"'
 
 
-def idle(pids):
+def idle(name, cluster):
+    """Returns the CPU share, resident memory and anonymous memory of each agent."""
+    lab.say(f"idle, {name}: {SECONDS} s")
+    pids = cluster.pids()
     before = lab.cpu(pids)
     time.sleep(SECONDS)
-    return 100 * (lab.cpu(pids) - before) / SECONDS, *lab.memory(pids)
+    return [figure / len(pids) for figure in (100 * (lab.cpu(pids) - before) / SECONDS, *lab.memory(pids))]
 
 
-def show(name, pids, nginx, agents=1):
-    lab.say(f"idle, {name}: {SECONDS} s")
-    share, rss, anonymous = idle(pids)
-    nginx_share, nginx_rss, nginx_anonymous = nginx
-    share, rss, anonymous = share / agents, rss / agents, anonymous / agents
-    lab.row(f"{name}: RSS", f"{rss:.1f} MiB", f"nginx {nginx_rss:.1f} MiB", f"{rss / nginx_rss:.2f}", "≤ 12 MiB")
-    lab.row(f"{name}: of it, not from files", f"{anonymous:.1f} MiB", f"nginx {nginx_anonymous:.1f} MiB",
-            f"{anonymous / nginx_anonymous:.2f}")
-    lab.row(f"{name}: CPU of a core", f"{share:.3f} %", f"nginx {nginx_share:.3f} %", "", "≤ 0.1 %")
+def settle(cluster, agent):
+    cluster.start(agent=agent)
+    cluster.wait_ready()
+    time.sleep(15)  # The JVMs and the probe settle.
 
 
-with lab.Nginx({"/readyz": b"ready\n"}) as server:
-    lab.say(f"idle, nginx: {SECONDS} s")
-    beside = idle(server.pids())
-for name, mode, hosts in [("single", "single", 1), ("2m-2s", "2m-2s-sync", 2)]:
-    with lab.Cluster(f"idle-{mode}", mode, hosts, HEAPS) as cluster:
-        cluster.start()
-        cluster.wait_ready()
-        time.sleep(15)  # The JVMs and the probe settle.
-        each = ", each agent" if hosts > 1 else ""
-        show(f"{name} cluster{each}", cluster.pids(), beside, hosts)
-        if hosts > 1:
-            lab.say(f"idle: {TOPICS} topics and {GROUPS} consumer groups on each master")
-            for master in cluster.masters():
-                lab.fill(master, TOPICS, GROUPS)
-            time.sleep(90)  # Slaves copy them once a minute.
-            show(f"{TOPICS:,} topics, {GROUPS:,} groups{each}", cluster.pids(), beside, hosts)
+def show(name, own, first, most):
+    rows = [("CPU of a core", "{:.3f} %", f"≤ {most} ×"), ("RSS", "{:.1f} MiB", "≤ 12 MiB"),
+            ("of it, not from files", "{:.1f} MiB", "")]
+    for (what, form, target), figure, baseline in zip(rows, own, first):
+        lab.row(f"{name}: {what}", form.format(figure), f"8194ca7 {form.format(baseline)}", f"{figure / baseline:.2f}", target)
+
+
+with lab.Cluster("idle-first", "2m-2s-sync", 2, HEAPS) as cluster:
+    settle(cluster, FIRST)
+    first = idle("8194ca7", cluster)
+with lab.Cluster("idle", "2m-2s-sync", 2, HEAPS) as cluster:
+    settle(cluster, lab.AGENT)
+    show("2m-2s cluster, each agent", idle("2m-2s", cluster), first, 1)
+    for master in cluster.masters():
+        lab.fill(master, TOPICS, GROUPS)
+    time.sleep(90)  # Slaves copy them once a minute.
+    show(f"{TOPICS:,} topics, {GROUPS:,} groups", idle("many topics", cluster), first, 2)

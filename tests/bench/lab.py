@@ -135,11 +135,11 @@ class Cluster:
     def namesrvs(self):
         return [(f"127.0.0.{n + 1}", PORT + 400 * n + 76) for n in range(len(self.hosts))]
 
-    def start(self, hosts=None):
+    def start(self, hosts=None, agent=AGENT):
         """Starts the agents of these hosts."""
         for host in hosts or self.hosts:
             log = open(self.dir / host / "agent.log", "a")
-            command = [AGENT, "--config", self.dir / host / "agent.toml", "run"]
+            command = [agent, "--config", self.dir / host / "agent.toml", "run"]
             self.agents[host] = subprocess.Popen(command, stdin=subprocess.DEVNULL, stdout=log, stderr=log)
 
     def report(self, host):

@@ -6,6 +6,7 @@
 #   run.sh idle http …      only these: idle pages http restart startup plan compare sync hosts
 #
 # AGENT       the agent to measure (default target/release/rocketmq-agent)
+# BESIDE      the baseline of idle (default: 8194ca7, built from the history)
 # BENCH_PORT  the first of 700 ports on loopback (default 25000)
 set -euo pipefail
 here=$(cd "$(dirname "$0")" && pwd)
@@ -15,13 +16,14 @@ fail() { echo "bench: $*" >&2; exit 1; }
 
 agent=${AGENT:-$root/target/release/rocketmq-agent}
 [ -x "$agent" ] || fail "$agent is missing: run 'make bench'"
-declare -A needs=([idle]="python3 java nginx" [pages]="python3 java" [http]="python3 java nginx wrk" [restart]="python3" [startup]="python3 java" [plan]="python3" [compare]="python3" [sync]="python3 ss" [hosts]="systemd-nspawn debootstrap")
+declare -A needs=([idle]="python3 java" [pages]="python3 java" [http]="python3 java nginx wrk" [restart]="python3" [startup]="python3 java" [plan]="python3" [compare]="python3" [sync]="python3 ss" [hosts]="systemd-nspawn debootstrap")
 [ $# -gt 0 ] || set -- "${all[@]}"
 for section; do
   [ -n "${needs[$section]+known}" ] || fail "there is no section $section; there are ${all[*]}"
   for tool in ${needs[$section]}; do
     command -v "$tool" >/dev/null || fail "$section needs $tool: apt-get install python3 openjdk-17-jre-headless nginx-light wrk iproute2"
   done
+  [[ $section != idle || -n ${BESIDE:-} ]] || make -C "$root" --no-print-directory target/bench/8194ca7/rocketmq-agent >&2
   case $section in
     idle | pages | http | startup) "$root/tests/rocketmq/make-distribution.sh" 5.5.0 >&2 ;;
     restart) (cd "$root" && cargo build --release --locked --quiet --example standin) ;;
