@@ -4,8 +4,9 @@ use crate::{
     commit_logs::all_logs_agree,
     lab::Lab,
     members::{key_of, until_it_has_the_topic},
-    one_file::{FILE, SECRET, apply_with, cut_off},
+    one_file::{FILE, apply_with, cut_off},
     real::{LONG, poll, until, zip},
+    replaced::bring_up_vm3,
     silence::all_is_well,
     vm::{self, Vm},
     workload::Workload,
@@ -293,13 +294,7 @@ pub fn the_replacement_of_a_running_host_outlives_its_command_and_both_agents(la
     lab.vms.iter().for_each(|vm| drop(vm.ok(&["systemctl", "kill", "--signal=KILL", "rocketmq-agent"])));
     until_done(lab, "replace-vm2");
     lab.lose("vm2");
-    let (file, secret, release) = (lab.host("vm1").read(FILE), lab.host("vm1").read(SECRET), zip(lab.version));
-    let vm3 = lab.another("vm3");
-    vm3.copy_in(&release, "opt/rocketmq.zip");
-    vm3.write(FILE, &file);
-    vm3.write_secret(SECRET, &secret);
-    vm3.ok(&["systemctl", "enable", "--now", "rocketmq-agent"]);
-    lab.until_ready();
+    bring_up_vm3(lab);
     assert_eq!(lab.master_of(GROUP), "vm1");
     clients.until_acknowledged_by(GROUP, 200);
     clients.all_is_delivered(lab);

@@ -14,6 +14,17 @@ use std::{
     time::{Duration, SystemTime},
 };
 
+/// Follows docs/operate/replace.md: the new host gets the files of another one.
+pub fn bring_up_vm3(lab: &mut Lab) {
+    let (file, secret, release) = (lab.vm("vm1").read(FILE), lab.vm("vm1").read(SECRET), zip(lab.version));
+    let vm3 = lab.another("vm3");
+    vm3.copy_in(&release, "opt/rocketmq.zip");
+    vm3.write(FILE, &file);
+    vm3.write_secret(SECRET, &secret);
+    vm3.ok(&["systemctl", "enable", "--now", "rocketmq-agent"]);
+    lab.until_ready();
+}
+
 /// The first host's slaves have everything that the lost masters had. The new host must receive all of it.
 pub fn no_message_is_hidden_when_a_lost_host_is_replaced(lab: &mut Lab) {
     share_a_secret(lab);
@@ -33,15 +44,8 @@ pub fn no_message_is_hidden_when_a_lost_host_is_replaced(lab: &mut Lab) {
         ["rocketmq-agent", "host", "replace", "vm2", "vm3", "--address", "10.77.0.3", "--yes", "--accept-loss"];
     let said = lab.vm("vm1").ok(&replace);
     assert!(said.contains("broker-b: vm1 is its master"), "{said}");
-    // Follow docs/operate/replace.md: the new host gets the files of another one.
-    let (file, secret, release) = (lab.vm("vm1").read(FILE), lab.vm("vm1").read(SECRET), zip(lab.version));
-    assert_eq!(file, edited);
-    let vm3 = lab.another("vm3");
-    vm3.copy_in(&release, "opt/rocketmq.zip");
-    vm3.write(FILE, &file);
-    vm3.write_secret(SECRET, &secret);
-    vm3.ok(&["systemctl", "enable", "--now", "rocketmq-agent"]);
-    lab.until_ready();
+    assert_eq!(lab.vm("vm1").read(FILE), edited);
+    bring_up_vm3(lab);
     lab.has_namesrv("vm3");
     assert_eq!(lab.master_of("broker-b"), "vm1");
     assert!(!lab.vm("vm1").journal("rocketmq-agent", 200).contains("its disk is full"), "a promotion is no full disk");
