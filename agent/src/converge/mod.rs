@@ -9,6 +9,7 @@ pub mod metadata;
 mod namesrvs;
 mod registration;
 mod resend;
+mod reserve;
 mod rewind;
 mod wake_up;
 
@@ -131,7 +132,12 @@ impl Jvm {
         }
         // Long tables must not hold up the connection that sets fences.
         let beside = || Self { client: Client::new(TIMEOUT), ..self.clone() };
-        tokio::join!(broker::run(self.clone(), fenced), rewind::run(beside()), metadata::run(beside()));
+        tokio::join!(
+            broker::run(self.clone(), fenced),
+            rewind::run(beside()),
+            metadata::run(beside()),
+            reserve::run(self.clone())
+        );
     }
 }
 

@@ -1,5 +1,5 @@
-//! Checks whether a broker's store has room for messages, and whether a full disk has left a gap in its log. The rules are
-//! in `rocketmq_agent_domain::desired::send_fence`.
+//! Checks whether a broker's store has room for messages, and whether a full disk has left a gap in its log. Reserves
+//! room against such a gap. The rules are in `rocketmq_agent_domain::desired::send_fence`.
 
 use crate::host::{files, untrusted};
 use rocketmq_agent_domain::desired::{
@@ -7,9 +7,13 @@ use rocketmq_agent_domain::desired::{
     launch::{StoreFormat, StoreIdentity},
 };
 use rustix::{
-    fs::{SeekFrom, seek, statvfs},
+    fs::{FallocateFlags, Mode, OFlags, SeekFrom, fallocate, fstat, open, seek, statvfs},
     io::Errno,
 };
+use std::{fs::File, io, os::unix::fs::FileExt};
+
+/// The most bytes that are reserved for one log: what a broker that writes 50 MiB a second needs until its fence.
+const RESERVE: u64 = 256 << 20;
 
 /// Returns the used part of the fullest disk that holds a broker's messages, 0.0 to 1.0. The rule is RocketMQ's
 /// (`UtilAll.getDiskPartitionSpaceUsedPercent`, 4.9.0-5.5.0). `None` if a disk cannot be read.
@@ -25,6 +29,47 @@ pub fn used(instance: &Instance) -> Option<f64> {
     used.collect::<Option<Vec<f64>>>()?.into_iter().max_by(f64::total_cmp)
 }
 
+/// Allocates the disk blocks that follow `end` in the existing files of a commit log: a hundredth of the disk, and at most
+/// [`RESERVE`]. It changes no byte and no length. Returns how many bytes it has covered. The caller must run as the
+/// account that owns the files.
+///
+/// # Errors
+/// The disk has no room, or its file system cannot allocate ahead.
+pub fn reserve(store: &StoreIdentity, end: u64) -> io::Result<u64> {
+    if matches!(store.format, StoreFormat::Dledger { .. }) {
+        return Ok(RESERVE);
+    }
+    let disk = statvfs(&store.commit_log)?;
+    let until = end.saturating_add(RESERVE.min(disk.f_blocks.saturating_mul(disk.f_frsize) / 100));
+    let mut files = starts(store)?;
+    files.drain(..files.partition_point(|(first, _)| *first <= end).saturating_sub(1));
+    let mut covered = 0;
+    for (first, name) in files.iter().take_while(|(first, _)| *first < until) {
+        let flags = OFlags::WRONLY | OFlags::NOFOLLOW | OFlags::NONBLOCK | OFlags::CLOEXEC;
+        let file = open(store.commit_log.join(name), flags, Mode::empty())?;
+        let (from, to) = (end.saturating_sub(*first), fstat(&file)?.st_size.unsigned_abs().min(until - first));
+        if from < to {
+            fallocate(&file, FallocateFlags::KEEP_SIZE, from, to - from)?;
+            covered += to - from;
+        }
+    }
+    Ok(covered)
+}
+
+/// Returns the start offset and the name of each file of a commit log, oldest first.
+fn starts(store: &StoreIdentity) -> io::Result<Vec<(u64, String)>> {
+    let names = files::entries(&store.commit_log).map_err(io::Error::other)?;
+    let mut files: Vec<_> = names.into_iter().filter_map(|name| Some((name.parse().ok()?, name))).collect();
+    files.sort_unstable();
+    Ok(files)
+}
+
+/// Returns whether something was written after an offset. A reserved page counts as data once it has been read.
+fn has_data_after(file: &File, offset: u64) -> bool {
+    let mut page = [0; 4096];
+    seek(file, SeekFrom::Data(offset)).is_ok_and(|at| file.read_at(&mut page, at).is_ok() && page != [0; 4096])
+}
+
 /// Returns the first offset before `end` without data in the last two files of a commit log. RocketMQ creates each file
 /// as one hole, and what it writes while the disk is full stays a hole (seen on 5.5.0). `None` if there is no gap, or
 /// if it is unknown. Also `None` for a raft log, whose end means something else.
@@ -32,16 +77,14 @@ pub fn gap(store: &StoreIdentity, end: u64) -> Option<u64> {
     if matches!(store.format, StoreFormat::Dledger { .. }) {
         return None;
     }
-    let names = files::entries(&store.commit_log).ok()?;
-    let mut files: Vec<_> = names.into_iter().filter_map(|name| Some((name.parse::<u64>().ok()?, name))).collect();
+    let mut files = starts(store).ok()?;
     files.retain(|(first, _)| *first < end);
-    files.sort_unstable();
     let (last, _) = files.last()?.clone();
     files.iter().rev().take(2).rev().find_map(|(first, name)| {
         let file = untrusted::file(&store.commit_log.join(name)).ok()?;
         let hole = seek(&file, SeekFrom::Hole(0)).ok()?;
         // A file also ends with a hole if the next message did not fit into it.
-        let is_gap = if *first == last { first + hole < end } else { seek(&file, SeekFrom::Data(hole)).is_ok() };
+        let is_gap = if *first == last { first + hole < end } else { has_data_after(&file, hole) };
         is_gap.then_some(first + hole)
     })
 }
@@ -50,7 +93,7 @@ pub fn gap(store: &StoreIdentity, end: u64) -> Option<u64> {
 #[allow(clippy::unwrap_used)]
 mod tests {
     use super::*;
-    use std::{fs::File, os::unix::fs::FileExt, path::Path};
+    use std::{fs, os::unix::fs::MetadataExt, path::Path};
 
     const SIZE: u64 = 64 << 10;
 
@@ -82,6 +125,21 @@ mod tests {
         assert_eq!(gap(&log, 2 * SIZE + 1), Some(2 * SIZE));
         let raft = store(dir.path(), StoreFormat::Dledger { self_id: "n0".to_owned() });
         assert_eq!(gap(&raft, SIZE + 16_000), None);
+    }
+
+    #[test]
+    fn a_reserve_allocates_the_rest_of_the_log_and_changes_no_byte() {
+        let dir = tempfile::tempdir().unwrap();
+        let log = store(dir.path(), StoreFormat::Plain);
+        [(0, 8192), (SIZE, 10_000), (2 * SIZE, 0)]
+            .iter()
+            .for_each(|(first, end)| file(dir.path(), *first, &[(0, *end)]));
+        let paths = [0, SIZE, 2 * SIZE].map(|first| dir.path().join(format!("{first:020}")));
+        let before = paths.each_ref().map(|path| fs::read(path).unwrap());
+        assert_eq!(reserve(&log, SIZE + 10_000).unwrap(), 2 * SIZE - 10_000);
+        assert_eq!(paths.each_ref().map(|path| path.metadata().unwrap().blocks() * 512 >= SIZE), [false, true, true]);
+        assert!(paths.each_ref().map(|path| fs::read(path).unwrap()) == before);
+        assert_eq!(gap(&log, SIZE + 10_000), None);
     }
 
     #[test]
