@@ -26,7 +26,10 @@ fn run(host: &Host) -> Vec<Finding> {
         Fact::Known(release) => *release,
         Fact::Unknown(why) => return vec![Finding::skipped(why.clone())],
     };
-    let misfits = systemd::misfits(release).unwrap_or_default();
+    let misfits = match systemd::misfits(release) {
+        Ok(misfits) => misfits,
+        Err(error) => return vec![Finding::skipped(format!("{:#}", anyhow::Error::from(error))), judge(release)],
+    };
     let names: Vec<&str> = misfits.iter().map(|misfit| misfit.name).collect();
     let stale = (!names.is_empty()).then(|| {
         Finding::fail(
