@@ -44,7 +44,7 @@ QUICK := $(filter-out catalogue cluster hosts sources,$(sort \
 WAIT := http refusals sync
 
 .PHONY: help page docs setup build release distribution client catalogue lint quick as-root fuzz sim sources monitoring cluster $(CLAIMS) \
-	$(BUILDS) $(HALVES) rollout-claims hosts-claims hosts hosts-tools released more soak test test-all demo clean-demo bench packaging-tools deb rpm tar dist arm64 packages-check
+	$(BUILDS) $(HALVES) rollout-claims hosts-claims hosts hosts-tools released more soak campaign guarantees test test-all demo clean-demo bench packaging-tools deb rpm tar dist arm64 packages-check
 
 help: ## This list
 	@awk -F ':.*## ' '/^[a-z-]+:.*## / { printf "  %-15s %s\n", $$1, $$2 }' $(firstword $(MAKEFILE_LIST))
@@ -122,11 +122,11 @@ $(CLIENTS) $(MORE_CLIENTS): $(DIST)/client-%/Client.class: tests/java/Client.jav
 $(WORKLOADS): $(DIST)/client-%/Workload.class: tests/java/Workload.java tests/java/Throughput.java $(DIST)/client-%/Client.class
 	javac -nowarn -cp '$(@D)/lib/*' -d $(@D) $(filter %.java,$^)
 
-$(GRPC_CLIENT): tests/java/GrpcClient.java
+$(GRPC_CLIENT): tests/java/GrpcClient.java tests/java/GrpcWorkload.java
 	rm -rf $(@D) && mkdir -p $(@D)/lib
 	mvn -q --batch-mode org.apache.maven.plugins:maven-dependency-plugin:3.6.1:copy \
 		-Dartifact=org.apache.rocketmq:rocketmq-client-java:$(GRPC_VERSION) -DoutputDirectory=$(abspath $(@D)/lib)
-	javac -nowarn -cp '$(@D)/lib/*' -d $(@D) $<
+	javac -nowarn -cp '$(@D)/lib/*' -d $(@D) $^
 
 $(GO_CLIENT): $(wildcard tests/go/*)
 	@tests/setup.sh golang
@@ -190,6 +190,13 @@ more: hosts-tools released arm64 $(MORE_CLIENTS) $(GO_CLIENT) ## Clusters and ho
 soak: hosts-tools ## Losses of power at random moments under load, SOAK=50 of them; the same ones again: SEED=n
 	SOAK=$(or $(SOAK),50) tests/hosts/run.sh --soak $(if $(RESUME),--resume)
 
+# Variables on make's command line reach the program.
+campaign: hosts-tools $(if $(RELEASE),target/packages/$(RELEASE)/built) ## Faults and operations at random, judged by what clients saw: MINUTES=60 SEED=n MODE=2m-2s-sync
+	tests/hosts/run.sh --campaign
+
+guarantees: ## Write the tables of docs/guarantees.md from the runs in target/campaign
+	cargo test --test hosts -- --guarantees
+
 # What the claims run on, and the tests themselves: the one waits for downloads, the other for a single core at its end.
 real-things:
 	@$(MAKE) --no-print-directory client
@@ -205,7 +212,7 @@ newest_libc = $(shell { echo $(HOSTS_LIBC); getconf GNU_LIBC_VERSION | cut -d' '
 
 # Those on real JVMs mostly wait, for routes to age or a host to boot, so that two run side by side. Hosts take less time
 # than clusters, and so have the roll-outs after them.
-test: export PACKAGE_PROFILE = $(if $(filter $(HOSTS_LIBC),$(newest_libc)),test,dev)
+test campaign: export PACKAGE_PROFILE = $(if $(filter $(HOSTS_LIBC),$(newest_libc)),test,dev)
 test: ## A claim of every kind, quick things first; what CI runs
 	@$(MAKE) --no-print-directory setup
 	@$(MAKE) --no-print-directory lint

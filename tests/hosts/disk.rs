@@ -11,7 +11,7 @@ use std::{
 };
 
 /// Size in bytes. The image is sparse, so only written data uses space.
-const BYTES: u64 = 6 << 30;
+pub const BYTES: u64 = 6 << 30;
 
 /// A disk with a file system.
 pub struct Disk {
@@ -41,7 +41,7 @@ impl Disk {
 
     /// Replaces an unused disk with an empty one of this size.
     pub fn replace(&self, bytes: u64) {
-        [&self.in_host, &self.mounted].iter().for_each(|place| run("umount", &[&shown(place)]));
+        self.unmount();
         fs::remove_file(&self.image).unwrap();
         self.format(bytes);
     }
@@ -62,6 +62,32 @@ impl Disk {
     /// writing during the copy, so it would not show a single moment.
     pub fn lose_what_was_not_written(&self) {
         run("python3", &[&shown(&root().join("tests/hosts/stop_file_system.py")), &shown(&self.mounted)]);
+        self.unmount();
+        self.mount();
+    }
+
+    /// Makes the file system refuse every write, as the kernel does after an error of the device. Only a new mount ends that.
+    pub fn fail(&self) -> bool {
+        let _ = Command::new("mount").args(["-o", "remount,errors=remount-ro,abort"]).arg(&self.mounted).output();
+        File::create(self.mounted.join("writable")).is_err()
+    }
+
+    /// Copies the disk as it is at one moment, like a snapshot of a running VM.
+    pub fn take_copy(&self) {
+        let freeze = |how| Command::new("fsfreeze").arg(how).arg(&self.mounted).output().unwrap();
+        freeze("--freeze");
+        run("cp", &["--sparse=always", &shown(&self.image), &shown(&self.image.with_extension("copy"))]);
+        freeze("--unfreeze");
+    }
+
+    /// Puts that copy in the place of the disk. The host must be off.
+    pub fn restore_copy(&self) {
+        self.unmount();
+        fs::rename(self.image.with_extension("copy"), &self.image).unwrap();
+        self.mount();
+    }
+
+    fn unmount(&self) {
         for place in [&self.in_host, &self.mounted] {
             // A process that is reading files can keep the disk busy for a moment.
             poll(LONG, &format!("{} is unmounted", place.display()), || {
@@ -74,7 +100,6 @@ impl Disk {
             let held = loop_devices().into_iter().find(|(_, image)| Path::new(image) == self.image);
             held.map_or(Ok(()), |(device, _)| Err(device.display().to_string()))
         });
-        self.mount();
     }
 
     /// Unmounts the disk even if it is in use.

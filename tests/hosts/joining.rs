@@ -66,9 +66,12 @@ fn join(lab: &Lab, command: &str) {
 }
 
 /// A host for which the agent computes small heaps: it sees the memory of the machine that all hosts of the lab share.
-fn has_little_memory(vm: &Vm) {
+pub fn has_little_memory(vm: &Vm) {
     vm.write("root/meminfo", "MemTotal: 2097152 kB\nMemFree: 1048576 kB\nMemAvailable: 1048576 kB\n");
-    vm.ok(&["mount", "--bind", "/root/meminfo", "/proc/meminfo"]);
+    let service = "[Service]\nType=oneshot\nExecStart=mount --bind /root/meminfo /proc/meminfo\n";
+    let unit = format!("[Unit]\nBefore=rocketmq-agent.service\n{service}[Install]\nWantedBy=multi-user.target\n");
+    vm.write("etc/systemd/system/little-memory.service", &unit);
+    vm.ok(&["systemctl", "enable", "--now", "little-memory"]);
 }
 
 /// Nobody edits a file, and nothing comes from a network.
@@ -89,9 +92,14 @@ pub fn init_and_join_bring_up_four_brokers_in_sync(lab: &mut Lab) {
 }
 
 pub fn installed_hosts_become_a_cluster(lab: &mut Lab) {
+    hosts_become_a_cluster(lab);
+    bring_up::four_brokers_are_in_sync(lab);
+}
+
+/// Types `init` and `join`, with the lab's file in between.
+pub fn hosts_become_a_cluster(lab: &Lab) {
     let command = init(lab);
     assert!(lab.vms[0].read(FILE).contains("restart = \"auto\""));
     lab.vms[0].copy_in(&lab.cluster_file(), FILE);
     join(lab, &command);
-    bring_up::four_brokers_are_in_sync(lab);
 }

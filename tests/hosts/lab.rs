@@ -69,11 +69,15 @@ impl Lab {
 
     /// Creates two hosts with the file that `init` writes. It only adds small heaps, and what makes starts cheap.
     pub fn of_the_readme(version: &'static str, mode: &str) -> Self {
-        let lab = Self::new("bookworm", version, mode, &["vm1", "vm2"]);
-        lab.edited(|file| file.replace(&SMALL[DATA_KEY.len()..], ""))
+        Self::with_defaults(version, mode, &["vm1", "vm2"])
     }
 
-    fn edited(self, edit: impl FnOnce(String) -> String) -> Self {
+    /// Does the same for any hosts.
+    pub fn with_defaults(version: &'static str, mode: &str, names: &[&'static str]) -> Self {
+        Self::new("bookworm", version, mode, names).edited(|file| file.replace(&SMALL[DATA_KEY.len()..], ""))
+    }
+
+    pub fn edited(self, edit: impl FnOnce(String) -> String) -> Self {
         fs::write(self.cluster_file(), edit(fs::read_to_string(self.cluster_file()).unwrap())).unwrap();
         self
     }

@@ -40,19 +40,19 @@ pub struct Verdict {
 }
 
 /// Returns the sender of a body PREFIX-KIND-NUMBER.
-fn kind(body: &str) -> &str {
+pub fn kind(body: &str) -> &str {
     body.rsplit('-').nth(1).unwrap_or_default()
 }
 
 impl Ledger {
     /// Adds a line of the log.
     pub fn record(&mut self, line: &str) {
-        let mut words = line.splitn(3, ' ');
-        let [event, body, rest] = [(); 3].map(|()| words.next().unwrap_or_default());
+        let mut words = line.splitn(4, ' ');
+        let [_, event, body, rest] = [(); 4].map(|()| words.next().unwrap_or_default());
         match event {
             "OK" => {
                 self.acknowledged.insert(body.to_owned());
-                *self.by_group.entry(rest.to_owned()).or_default() += 1;
+                *self.by_group.entry(rest.split(' ').next().unwrap_or_default().to_owned()).or_default() += 1;
             }
             "FAILED" => {
                 let (count, reason) = self.failed.entry(kind(body).to_owned()).or_default();
@@ -70,6 +70,7 @@ impl Ledger {
                 self.deliveries += 1;
                 self.to_retry.remove(body);
             }
+            "SORTED" => {}
             "DONE" => self.answer = Some(Ok(())),
             "UNDONE" => self.answer = Some(Err(rest.to_owned())),
             _ => panic!("the clients wrote {line:?}"),

@@ -2,7 +2,7 @@
 //!
 //! Needs root. Each run has its own namespaces for network, mounts and processes, which end with it. An argument
 //! selects the claims whose name contains it. `--more` and `--soak` select the longer suites, which `make more` and
-//! `make soak` run. `KEEP=1` keeps the hosts' disks, and `SOAK=n` and `SEED=n` set the power losses.
+//! `make soak` run. `KEEP=1` keeps the hosts' disks, and `SOAK=n` and `SEED=n` set the power losses. `--campaign` is `make campaign`.
 #![allow(clippy::disallowed_methods, clippy::unwrap_used, clippy::panic)]
 
 mod acting;
@@ -10,6 +10,7 @@ mod alone;
 mod bench;
 mod boundary;
 mod bring_up;
+mod campaign;
 mod commit_logs;
 mod crashes;
 mod disk;
@@ -28,6 +29,8 @@ mod losses;
 mod losses_elected;
 mod majority;
 mod members;
+#[path = "../campaign/model/mod.rs"]
+mod model;
 mod names;
 mod old;
 mod one_file;
@@ -51,6 +54,7 @@ mod soak;
 mod stores;
 mod switchover;
 mod timers;
+mod tutorials;
 mod two_faults;
 mod upgraded;
 mod vm;
@@ -146,6 +150,7 @@ fn more() -> Vec<Suite<Lab>> {
         longer::stories,
         longer::repairs,
         old::suites,
+        tutorials::suites,
         two_faults::of_power,
         two_faults::of_members,
         two_faults::of_operations,
@@ -156,6 +161,9 @@ fn more() -> Vec<Suite<Lab>> {
 }
 
 fn main() -> ExitCode {
+    if std::env::args().any(|argument| argument == "--guarantees") {
+        return campaign::write_guarantees();
+    }
     if std::env::var_os(INSIDE).is_none() {
         // The first process of a namespace ignores Ctrl-C. This one does not, and its end also ends that process.
         let status = Command::new("setpriv")
@@ -174,6 +182,9 @@ fn main() -> ExitCode {
         };
     }
     lab::plug_in_switch();
+    if std::env::args().any(|argument| argument == "--campaign") {
+        return campaign::main();
+    }
     // Selected by the suite's name or by part of a claim's name. No test has such a name.
     let measured = ["bench", "in-sync", "sends", "starts_and_kills", "rolling_restart", "restart_beside", "idle_agent"];
     let asked = |wanted: &[&str]| std::env::args().any(|argument| wanted.contains(&&*argument));

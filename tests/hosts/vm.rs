@@ -4,7 +4,7 @@ use crate::{
     disk::Disk,
     real::{LONG, poll},
 };
-use rustix::process::Signal;
+use rustix::process::{Pid, Signal, kill_process};
 use std::{
     fs::{self, File},
     net::Ipv4Addr,
@@ -112,7 +112,7 @@ impl Vm {
         fs::copy(from, self.path(to)).unwrap();
     }
 
-    fn namespace(&self) -> String {
+    pub fn namespace(&self) -> String {
         format!("rocketmq-{}", self.name)
     }
 
@@ -230,7 +230,7 @@ impl Vm {
     }
 
     /// Returns the pid of its first process on this machine.
-    fn init(&self) -> Option<u32> {
+    pub fn init(&self) -> Option<u32> {
         let nspawn = self.nspawn.as_ref()?.id();
         let children = fs::read_to_string(format!("/proc/{nspawn}/task/{nspawn}/children")).ok()?;
         let pid: u32 = children.split_whitespace().next()?.parse().ok()?;
@@ -250,8 +250,10 @@ impl Vm {
 
     /// Kills every process at once. The disks lose nothing.
     pub fn kill_all(&mut self) {
-        let init = self.init().expect("it is on");
-        crate::real::signal(init, Signal::KILL);
+        // A host that is shutting down may end by itself.
+        if let Some(init) = self.init().and_then(|pid| Pid::from_raw(pid as i32)) {
+            let _ = kill_process(init, Signal::KILL);
+        }
         self.until_off();
     }
 
@@ -306,12 +308,17 @@ impl Vm {
     }
 
     fn command(&self, command: &[&str]) -> Command {
-        let init = self.init().unwrap_or_else(|| panic!("{} is off", self.name)).to_string();
+        self.command_if_up(command).unwrap_or_else(|| panic!("{} is off", self.name))
+    }
+
+    /// Returns a command that runs as root on the host; `None` if its systemd does not run.
+    pub fn command_if_up(&self, command: &[&str]) -> Option<Command> {
+        let init = self.init()?.to_string();
         let mut enter = self.with_its_kernel("nsenter");
         enter.args(["-t", &init, "-m", "-u", "-i", "-n", "-p", "-C", "-r", "-w", "--"]).args(command);
         enter.env_clear().env("PATH", "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin").env("LANG", "C");
         enter.envs(self.age.map(|age| (OLDER, age.systemd.to_string())));
-        enter
+        Some(enter)
     }
 
     /// Runs a command that must succeed, and returns its output.

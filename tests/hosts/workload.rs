@@ -25,13 +25,14 @@ pub const OFFSETS: &str = "Mixed@Reader";
 const QUIET: Duration = Duration::from_secs(12);
 /// The longest pause in deliveries. A client needs 30 s for a new route, 120 s to replace a pull that never ends
 /// (`ProcessQueue.isPullExpired`), and 20 s for a rebalance.
-const STALLED: Duration = Duration::from_secs(180);
+pub const STALLED: Duration = Duration::from_secs(180);
 
 /// The running clients.
 pub struct Workload {
     java: Child,
     prefix: String,
-    path: PathBuf,
+    /// The clients' log.
+    pub path: PathBuf,
     log: BufReader<File>,
     /// The part of a line that has been written so far.
     line: String,
@@ -41,6 +42,20 @@ pub struct Workload {
 impl Workload {
     /// Starts the clients, and waits until both groups acknowledge and deliver. Failed sends count from then on.
     pub fn start(lab: &Lab, prefix: &str) -> Self {
+        let mut it = Self::paused(lab, prefix);
+        it.tell("resume");
+        GROUPS.iter().for_each(|group| it.until_acknowledged_by(group, 200));
+        poll(LONG, "the consumer keeps up", || match it.ledger().undelivered().count() {
+            // Delayed messages are not due yet.
+            0..250 => Ok(()),
+            behind => Err(format!("it lacks {behind} messages")),
+        });
+        it.ledger.failed.clear();
+        it
+    }
+
+    /// Creates the topics and starts the consumer. The senders wait for `resume`.
+    pub fn paused(lab: &Lab, prefix: &str) -> Self {
         let path = lab.dir.join(format!("{prefix}.workload"));
         File::create(&path).unwrap();
         let mut java = lab.java_program("Workload");
@@ -49,14 +64,7 @@ impl Workload {
         let log = BufReader::new(File::open(&path).unwrap());
         let mut it =
             Self { java, prefix: prefix.to_owned(), path, log, line: String::new(), ledger: Ledger::default() };
-        ["create", "start", "resume"].iter().for_each(|command| it.tell(command));
-        GROUPS.iter().for_each(|group| it.until_acknowledged_by(group, 200));
-        poll(LONG, "the consumer keeps up", || match it.ledger().undelivered().count() {
-            // Delayed messages are not due yet.
-            0..250 => Ok(()),
-            behind => Err(format!("it lacks {behind} messages")),
-        });
-        it.ledger.failed.clear();
+        ["create", "start"].iter().for_each(|command| it.tell(command));
         it
     }
 
@@ -121,9 +129,14 @@ impl Workload {
     }
 
     fn audit(&mut self, lab: &Lab) -> Verdict {
-        self.tell("audit");
-        let stored = fs::read_to_string(self.path.with_extension("workload.stored")).unwrap();
+        let stored = self.stored();
         self.ledger().verdict(&stored, &set_aside(lab))
+    }
+
+    /// Returns a line with the topic and the body of each message that the masters store.
+    pub fn stored(&mut self) -> String {
+        self.tell("audit");
+        String::from_utf8_lossy(&fs::read(self.path.with_extension("workload.stored")).unwrap()).into_owned()
     }
 }
 

@@ -4,27 +4,34 @@
 //   Workload NAMESRVS PREFIX LOG [timers]
 //
 // It begins paused and without its consumer. A body is PREFIX-KIND-NUMBER, and the kinds are sync, async, ordered, level
-// (delay level 2, 5 s) and timer (5 s). The consumer, of group Reader, asks for a retry of every fiftieth message.
+// (delay level 2, 5 s) and timer (5 s). The consumer, of group Reader, asks for a retry of every fiftieth message. The
+// variable RATE sets another number of sends a second.
 //
-// LOG gets a line for each event:
-//   OK BODY BROKERNAME     the send was answered with SEND_OK
-//   FAILED BODY REASON     it was not
-//   GOT BODY               the consumer got the message
-//   LATER BODY             the consumer got it, and asked for a retry
-//   AGAIN BODY             the consumer got that retry
-//   DONE COMMAND           the command has ended; UNDONE COMMAND REASON if it failed
+// LOG gets a line for each event, after the time in milliseconds:
+//   OK BODY GROUP MILLIS QUEUE IP OFFSET   the master at IP answered the send with SEND_OK; OFFSET is in its commit log
+//   FAILED BODY MILLIS REASON              the send was not answered with SEND_OK
+//   GOT BODY                               the consumer got the message
+//   LATER BODY                             the consumer got it, and asked for a retry
+//   AGAIN BODY                             the consumer got that retry
+//   SORTED BODY GROUP QUEUE                the orderly consumer got the message
+//   DONE COMMAND                           the command has ended; UNDONE COMMAND REASON if it failed
 //
 // Commands come on stdin, and the program ends when stdin closes:
 //   create                 creates the topics Mixed and Ordered
 //   pause, resume          the senders; pause ends when every send has its result
 //   one-way                adds a one-way sender. Its sends count as OK, from the group "unknown"
+//   transactions           adds the kinds commit and rollback. Some end only when the broker asks
+//   orderly                adds an orderly consumer of the topic Ordered
 //   stop, start            the consumer
 //   audit                  reads all queues of the masters, and writes a line TOPIC BODY for each message to LOG.stored
 
 import java.io.PrintStream;
+import java.net.InetSocketAddress;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.Scanner;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.locks.LockSupport;
@@ -33,13 +40,19 @@ import org.apache.rocketmq.client.consumer.DefaultMQPullConsumer;
 import org.apache.rocketmq.client.consumer.DefaultMQPushConsumer;
 import org.apache.rocketmq.client.consumer.PullStatus;
 import org.apache.rocketmq.client.consumer.listener.ConsumeConcurrentlyStatus;
+import org.apache.rocketmq.client.consumer.listener.ConsumeOrderlyStatus;
 import org.apache.rocketmq.client.consumer.listener.MessageListenerConcurrently;
+import org.apache.rocketmq.client.consumer.listener.MessageListenerOrderly;
 import org.apache.rocketmq.client.producer.DefaultMQProducer;
+import org.apache.rocketmq.client.producer.LocalTransactionState;
 import org.apache.rocketmq.client.producer.SendCallback;
 import org.apache.rocketmq.client.producer.SendResult;
 import org.apache.rocketmq.client.producer.SendStatus;
+import org.apache.rocketmq.client.producer.TransactionListener;
+import org.apache.rocketmq.client.producer.TransactionMQProducer;
 import org.apache.rocketmq.common.TopicConfig;
 import org.apache.rocketmq.common.message.Message;
+import org.apache.rocketmq.common.message.MessageDecoder;
 import org.apache.rocketmq.common.message.MessageExt;
 import org.apache.rocketmq.common.message.MessageQueue;
 import org.apache.rocketmq.tools.admin.DefaultMQAdminExt;
@@ -49,10 +62,12 @@ public final class Workload {
     private static final String MIXED = "Mixed", ORDERED = "Ordered", GROUP = "Reader", RETRIES = "%RETRY%" + GROUP;
     private static final String CLUSTER = "DefaultCluster";
     private static final int QUEUES = 4;
+    private static final int RATE = Integer.parseInt(System.getenv().getOrDefault("RATE", "200"));
 
     private final String namesrvs, prefix, logFile;
     private final PrintStream log;
     private final DefaultMQProducer producer = new DefaultMQProducer("workload");
+    private final TransactionMQProducer transactor = new TransactionMQProducer("transactions");
     private final AtomicInteger inFlight = new AtomicInteger();
     private DefaultMQPushConsumer consumer;
     private volatile boolean paused = true;
@@ -80,12 +95,20 @@ public final class Workload {
             String command = commands.nextLine();
             try {
                 workload.obey(command);
-                workload.log.println("DONE " + command);
+                workload.note("DONE " + command);
             } catch (Exception failed) {
-                workload.log.println("UNDONE " + command + " " + reason(failed));
+                workload.note("UNDONE " + command + " " + reason(failed));
             }
         }
         Runtime.getRuntime().halt(0);
+    }
+
+    private void note(String event) {
+        log.println(System.currentTimeMillis() + " " + event);
+    }
+
+    private static String body(Message message) {
+        return new String(message.getBody(), StandardCharsets.UTF_8);
     }
 
     private void obey(String command) throws Exception {
@@ -94,6 +117,8 @@ public final class Workload {
             case "pause": pause(); break;
             case "resume": paused = false; break;
             case "one-way": sender("oneway", 20); break;
+            case "transactions": startTransactions(); break;
+            case "orderly": startOrderlyConsumer(); break;
             case "start": startConsumer(); break;
             case "stop": consumer.shutdown(); break;
             case "audit": audit(); break;
@@ -124,11 +149,11 @@ public final class Workload {
         }
     }
 
-    /** Starts a thread that sends at this rate. It does not catch up after a slow send. */
-    private void sender(String kind, int rate) {
+    /** Starts a thread that sends this many of every 200 messages. It does not catch up after a slow send. */
+    private void sender(String kind, int share) {
         new Thread(() -> {
             for (int number = 0; ; ) {
-                long next = System.nanoTime() + TimeUnit.SECONDS.toNanos(1) / rate;
+                long next = System.nanoTime() + TimeUnit.SECONDS.toNanos(200) / share / RATE;
                 // Counted before the check, so that pause() cannot miss this send.
                 inFlight.incrementAndGet();
                 if (paused) {
@@ -156,6 +181,8 @@ public final class Workload {
             } else if (kind.equals("oneway")) {
                 producer.sendOneway(message);
                 outcome.end("OK " + body + " unknown");
+            } else if (kind.equals("commit") || kind.equals("rollback")) {
+                outcome.onSuccess(transactor.sendMessageInTransaction(message, number));
             } else if (kind.equals("ordered")) {
                 outcome.onSuccess(producer.send(message, (queues, sent, key) -> queues.get(number % queues.size()), number));
             } else {
@@ -168,6 +195,7 @@ public final class Workload {
 
     private final class Outcome implements SendCallback {
         private final String body;
+        private final long began = System.nanoTime();
         private boolean ended;
 
         Outcome(String body) {
@@ -177,22 +205,79 @@ public final class Workload {
         @Override
         public void onSuccess(SendResult result) {
             String broker = result.getMessageQueue().getBrokerName();
-            boolean ok = result.getSendStatus() == SendStatus.SEND_OK;
-            end(ok ? "OK " + body + " " + broker : "FAILED " + body + " " + result.getSendStatus() + " from " + broker);
+            if (result.getSendStatus() == SendStatus.SEND_OK) {
+                end("OK " + body + " " + broker + " " + millis() + " " + result.getMessageQueue().getQueueId() + place(result));
+            } else {
+                end("FAILED " + body + " " + millis() + " " + result.getSendStatus() + " from " + broker);
+            }
         }
 
         @Override
         public void onException(Throwable failed) {
-            end("FAILED " + body + " " + reason(failed));
+            end("FAILED " + body + " " + millis() + " " + reason(failed));
+        }
+
+        private long millis() {
+            return TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - began);
         }
 
         private synchronized void end(String line) {
-            log.println(line);
+            note(line);
             if (!ended) {
                 ended = true;
                 inFlight.decrementAndGet();
             }
         }
+    }
+
+    /** The address of the master and the offset in its log. The result of a transaction has neither. */
+    private static String place(SendResult result) {
+        try {
+            var id = MessageDecoder.decodeMessageId(result.getOffsetMsgId());
+            return " " + ((InetSocketAddress) id.getAddress()).getAddress().getHostAddress() + " " + id.getOffset();
+        } catch (Exception unknown) {
+            return "";
+        }
+    }
+
+    /** The client runs the local transaction only after SEND_OK, so a failed send is rolled back. */
+    private void startTransactions() throws Exception {
+        Set<String> committed = ConcurrentHashMap.newKeySet();
+        transactor.setNamesrvAddr(namesrvs);
+        transactor.setTransactionListener(new TransactionListener() {
+            @Override
+            public LocalTransactionState executeLocalTransaction(Message message, Object number) {
+                if (message.getTags().equals("commit")) {
+                    committed.add(body(message));
+                }
+                return (int) number % 10 == 7 ? LocalTransactionState.UNKNOW : state(message);
+            }
+
+            @Override
+            public LocalTransactionState checkLocalTransaction(MessageExt message) {
+                return state(message);
+            }
+
+            private LocalTransactionState state(Message message) {
+                boolean commits = committed.contains(body(message));
+                return commits ? LocalTransactionState.COMMIT_MESSAGE : LocalTransactionState.ROLLBACK_MESSAGE;
+            }
+        });
+        transactor.start();
+        sender("commit", 5);
+        sender("rollback", 1);
+    }
+
+    private void startOrderlyConsumer() throws Exception {
+        var sorter = new DefaultMQPushConsumer("Sorter");
+        sorter.setNamesrvAddr(namesrvs);
+        sorter.subscribe(ORDERED, "*");
+        sorter.registerMessageListener((MessageListenerOrderly) (messages, context) -> {
+            var queue = context.getMessageQueue();
+            messages.forEach(it -> note("SORTED " + body(it) + " " + queue.getBrokerName() + " " + queue.getQueueId()));
+            return ConsumeOrderlyStatus.SUCCESS;
+        });
+        sorter.start();
     }
 
     private void pause() throws Exception {
@@ -228,10 +313,10 @@ public final class Workload {
     }
 
     private ConsumeConcurrentlyStatus consume(MessageExt message) {
-        String body = new String(message.getBody(), StandardCharsets.UTF_8);
+        String body = body(message);
         boolean isRetry = message.getReconsumeTimes() > 0;
         boolean later = !isRetry && message.getTopic().equals(MIXED) && (body.endsWith("25") || body.endsWith("75"));
-        log.println((isRetry ? "AGAIN " : later ? "LATER " : "GOT ") + body);
+        note((isRetry ? "AGAIN " : later ? "LATER " : "GOT ") + body);
         return later ? ConsumeConcurrentlyStatus.RECONSUME_LATER : ConsumeConcurrentlyStatus.CONSUME_SUCCESS;
     }
 
@@ -259,7 +344,7 @@ public final class Workload {
             var result = reader.pull(queue, "*", offset, 32);
             if (result.getPullStatus() == PullStatus.FOUND) {
                 stored.print(result.getMsgFoundList().stream()
-                    .map(message -> queue.getTopic() + " " + new String(message.getBody(), StandardCharsets.UTF_8) + "\n")
+                    .map(message -> queue.getTopic() + " " + body(message) + "\n")
                     .collect(Collectors.joining()));
             } else if (result.getNextBeginOffset() <= offset) {
                 return;

@@ -1,0 +1,174 @@
+//! The rules about messages: nothing is lost, skipped or invented, order holds, and a timeline has one master.
+
+use super::{
+    Finding, Rule,
+    history::{History, Millis, Send, Span, kind_and_number},
+    schedule::Action,
+};
+use std::collections::{HashMap, HashSet};
+
+/// Two disks that lose their last writes within this time count as losing them in one instant.
+const INSTANT: Millis = 1000;
+/// A page cache holds a message for at most this long.
+const CACHED: Millis = 60_000;
+/// The findings with which an agent says that a master's messages have one copy.
+const ALONE: [&str; 2] = ["sync-lowered", "acknowledged-alone"];
+/// Those with which it names a file of messages that it does not deliver by itself.
+const ASIDE: [&str; 2] = ["messages-kept", "messages-set-aside"];
+
+/// What SEND_OK means in a mode (docs/concepts/guarantees.md).
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum Promise {
+    TwoHostsOrOneDisk,
+    /// The master's page cache has the message, and no consumer skips another one after its loss.
+    PageCacheWithoutSkips,
+    PageCache,
+    /// Hand-written units are only measured.
+    Nothing,
+}
+
+/// What became of an acknowledged message that was not simply delivered.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum Fate {
+    /// No master stores it, even if the consumer got it earlier.
+    Lost,
+    /// The same, but the mode's promise excludes it.
+    LostAsStated,
+    /// It is only in a set-aside file that the agent names.
+    SetAside,
+    /// A master stores it, and a consumer did not get it.
+    Skipped,
+}
+
+#[derive(Debug, Default)]
+pub struct Delivery {
+    pub acknowledged: usize,
+    /// The time of the send, its body and its fate.
+    pub fates: Vec<(Millis, String, Fate)>,
+    /// The time of each duplicate.
+    pub duplicates: Vec<Millis>,
+}
+
+impl Delivery {
+    pub fn of(history: &History, promise: Promise) -> Self {
+        let mut delivered = HashSet::new();
+        let duplicates = history.deliveries.iter().filter(|it| !delivered.insert(it.1)).map(|it| it.0).collect();
+        let names_a_file = history.samples.values().flatten().any(|it| it.ids.iter().any(|id| ASIDE.contains(id)));
+        let fate = |send: &Send| {
+            let stored = history.stored.as_ref()?;
+            let got = delivered.contains(send.body) && (!send.is("grpc") || history.popped.contains(send.body));
+            match stored.contains(send.body) {
+                true => (!got).then_some(Fate::Skipped),
+                false if got && has_expired(history, send) => None,
+                false if names_a_file && history.aside.contains(send.body) => Some(Fate::SetAside),
+                false if is_excluded(history, send, promise) => Some(Fate::LostAsStated),
+                false => Some(Fate::Lost),
+            }
+        };
+        let sends = history.sends.iter().filter(|it| it.group.is_some());
+        let promised = sends.clone().filter(|it| !it.is("rollback"));
+        let fates = promised.filter_map(|it| Some((it.at, it.body.to_owned(), fate(it)?))).collect();
+        Self { acknowledged: sends.count(), fates, duplicates }
+    }
+
+    pub fn count(&self, fate: Fate) -> usize {
+        self.fates.iter().filter(|it| it.2 == fate).count()
+    }
+
+    pub fn findings(&self, history: &History, promise: Promise) -> Vec<Finding> {
+        let of_fate = |fate, rule, what: &str| {
+            let (at, body, _) = self.fates.iter().find(|it| it.2 == fate)?;
+            Some(Finding { rule, at: *at, what: format!("{} {what}, the first {body}", self.count(fate)) })
+        };
+        let skips_matter = matches!(promise, Promise::TwoHostsOrOneDisk | Promise::PageCacheWithoutSkips);
+        let skipped = of_fate(Fate::Skipped, Rule::NothingSkipped, "stored messages were not delivered");
+        let lost = of_fate(Fate::Lost, Rule::NothingLost, "acknowledged messages are gone");
+        let all = [lost, skipped.filter(|_| skips_matter), invention(history), disorder(history), two_masters(history)];
+        let forks = history.logs.iter().filter(|(_, (_, difference))| !difference.is_empty());
+        let fork = |(group, (_, how)): (_, &(_, _))| Finding {
+            rule: Rule::ForksHeal,
+            at: history.end,
+            what: format!("{group}: {how}"),
+        };
+        all.into_iter().flatten().chain(forks.map(fork)).collect()
+    }
+}
+
+/// Returns whether the message's file or group is gone, which is no loss once it was read.
+fn has_expired(history: &History, send: &Send) -> bool {
+    match (send.group.and_then(|group| history.logs.get(group)), send.offset) {
+        (Some((start, _)), Some(offset)) => offset < *start,
+        (Some((start, _)), None) => *start > 0,
+        (None, _) if send.group == Some("unknown") => history.logs.values().any(|(start, _)| *start > 0),
+        (None, _) => !history.logs.is_empty(),
+    }
+}
+
+/// Returns whether a step that came after the send takes its message out of the promise.
+fn is_excluded<'h>(history: &History<'h>, send: &Send<'h>, promise: Promise) -> bool {
+    let moment = |it: &Span| if it.action == Action::OlderCopy { it.to } else { it.from };
+    let episodes = history.episodes.iter().skip(history.episode_at(send.at)).take(2);
+    let later = episodes.flat_map(|it| &it.spans).filter(|it| moment(it) + INSTANT >= send.at);
+    let is_its_host =
+        |it: &&Span| it.action == Action::Blackout || history.host_of(send).is_none_or(|of| of == it.host);
+    let within = |time| move |it: &&Span| it.action.loses_page_cache() && moment(it) <= send.at + time;
+    let lost_its_disk = later.clone().filter(is_its_host).any(|it| it.action.destroys());
+    match promise {
+        Promise::Nothing => true,
+        Promise::PageCache | Promise::PageCacheWithoutSkips => {
+            lost_its_disk || later.filter(is_its_host).any(|it| within(CACHED)(&it))
+        }
+        Promise::TwoHostsOrOneDisk => {
+            let at_once: Vec<&Span> = later.filter(within(INSTANT)).collect();
+            let is_blackout = at_once.iter().any(|it| it.action == Action::Blackout || it.host != at_once[0].host);
+            let says_alone = |it: &&str| ALONE.contains(it);
+            let was_alone =
+                send.ip.is_none() || history.samples_around(send).iter().flat_map(|it| &it.ids).any(says_alone);
+            is_blackout || (lost_its_disk && was_alone)
+        }
+    }
+}
+
+/// Finds a delivered or stored message that nobody sent, or that was rolled back.
+fn invention(history: &History) -> Option<Finding> {
+    // The client drops the results of some asynchronous sends, so a number below the highest one counts as sent.
+    let mut highest = HashMap::<&str, u64>::new();
+    let sender = |body: &'_ str| body.rfind('-').unwrap_or_default();
+    for (body, (_, number)) in history.sends.iter().filter_map(|it| Some((it.body, kind_and_number(it.body)?))) {
+        let known = highest.entry(&body[..sender(body)]).or_default();
+        *known = number.max(*known);
+    }
+    let is_sent = |body: &str| match kind_and_number(body) {
+        Some((kind, number)) => kind != "rollback" && highest.get(&body[..sender(body)]) >= Some(&number),
+        None => false,
+    };
+    let stored = history.stored.iter().flatten().map(|body| (history.end, *body));
+    let (at, body) = history.deliveries.iter().copied().chain(stored).find(|(_, body)| !is_sent(body))?;
+    Some(Finding { rule: Rule::NothingInvented, at, what: format!("{body:?} was not sent, or was rolled back") })
+}
+
+/// Finds an acknowledged message that the orderly consumer first got after a later one of its queue.
+fn disorder(history: &History) -> Option<Finding> {
+    let acknowledged = history.sends.iter().filter(|it| it.group.is_some() && it.is("ordered"));
+    let acknowledged: HashSet<&str> = acknowledged.map(|it| it.body).collect();
+    history.sorted.iter().find_map(|(queue, got)| {
+        let mut seen = HashSet::new();
+        let firsts: Vec<_> = got.iter().filter(|it| acknowledged.contains(it.1) && seen.insert(it.1)).collect();
+        let pair = firsts.windows(2).find(|pair| kind_and_number(pair[0].1) > kind_and_number(pair[1].1))?;
+        let what = format!("{} came after {} in queue {queue}", pair[1].1, pair[0].1);
+        Some(Finding { rule: Rule::OrderHolds, at: pair[1].0, what })
+    })
+}
+
+/// Finds a timeline on which two hosts acknowledged.
+fn two_masters(history: &History) -> Option<Finding> {
+    let mut masters = HashMap::new();
+    history.sends.iter().find_map(|send| {
+        let [before, after] = history.samples_around(send) else { return None };
+        let (group, timeline) = (send.group?, before.timeline.filter(|it| after.timeline == Some(*it))?);
+        let host = history.host_of(send)?;
+        let first = *masters.entry((group, timeline)).or_insert(host);
+        let what = || format!("{first} and {host} acknowledged on timeline {timeline} of {group}");
+        (first != host).then(|| Finding { rule: Rule::OneMaster, at: send.at, what: what() })
+    })
+}

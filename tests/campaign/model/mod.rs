@@ -1,0 +1,60 @@
+//! The pure parts of the fault campaign: schedules, histories, the checker, and what is written about a run.
+//! `tests/hosts/campaign` carries them out on booted hosts.
+#![allow(dead_code, reason = "neither test program uses all of it")]
+
+pub mod advice;
+pub mod delivery;
+pub mod history;
+pub mod page;
+pub mod schedule;
+pub mod service;
+pub mod table;
+
+use delivery::{Delivery, Promise};
+use history::{History, Millis};
+use std::fmt;
+
+/// What the checker demands of a history.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum Rule {
+    NothingLost,
+    NothingSkipped,
+    NothingInvented,
+    OrderHolds,
+    OneMaster,
+    ForksHeal,
+    SendsReturn,
+    BecomesWhole,
+    NotOkWhileClientsFail,
+    DownWhileNobodySends,
+    AdviceHelps,
+}
+
+/// A broken rule, at its first instance.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct Finding {
+    pub rule: Rule,
+    pub at: Millis,
+    pub what: String,
+}
+
+impl fmt::Display for Finding {
+    fn fmt(&self, to: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(to, "{:?}: {}", self.rule, self.what)
+    }
+}
+
+/// The checker's result.
+pub struct Judgement {
+    pub delivery: Delivery,
+    /// In the order of their times.
+    pub findings: Vec<Finding>,
+}
+
+pub fn judge(history: &History, promise: Promise) -> Judgement {
+    let delivery = Delivery::of(history, promise);
+    let mut findings = delivery.findings(history, promise);
+    findings.extend(service::findings(history));
+    findings.sort_by_key(|it| it.at);
+    Judgement { delivery, findings }
+}

@@ -1,0 +1,203 @@
+//! The fault campaign on booted hosts: `make campaign`. docs/internals/campaign.md has its variables and its method.
+
+mod cluster;
+mod episode;
+mod errands;
+mod faults;
+mod operator;
+mod proxied;
+mod recorder;
+mod terminal;
+
+use crate::{
+    bench::number,
+    commit_logs::GROUPS,
+    lab::Lab,
+    model::{
+        self, Finding,
+        delivery::Promise,
+        history::History,
+        page,
+        schedule::{Schedule, Step},
+        table::{self, Cost},
+    },
+    real::root,
+    vm::{self, DATA},
+};
+use cluster::{Cluster, MODES};
+use episode::Run;
+use std::{
+    env,
+    fs::{self, File},
+    io::Write,
+    path::{Path, PathBuf},
+    process::{Command, ExitCode},
+    time::{Duration, Instant},
+};
+
+/// More episodes than a day has time for.
+const ENDLESS: usize = 5000;
+/// The line of docs/guarantees.md after which the campaign writes.
+const TABLES: &str = "<!-- `make guarantees` writes the rest. -->\n";
+
+/// What `make campaign` was asked for.
+struct Campaign {
+    cluster: Cluster,
+    seed: u64,
+    schedule: Schedule,
+    time: Duration,
+    folder: PathBuf,
+}
+
+fn variable(name: &str) -> Option<String> {
+    env::var(name).ok().filter(|it| !it.is_empty())
+}
+
+fn minutes(name: &str, default: u32) -> Duration {
+    Duration::from_secs(60 * u64::from(number(name, default)))
+}
+
+impl Campaign {
+    fn from_environment() -> Result<Self, String> {
+        let (seed, mode) = (number("SEED", fastrand::u32(..1_000_000)).into(), variable("MODE"));
+        let mode = MODES.into_iter().find(|it| mode.as_deref().is_none_or(|mode| mode == *it));
+        let mode = mode.ok_or_else(|| format!("MODE is one of {}", MODES.join(", ")))?;
+        let version =
+            variable("VERSION").unwrap_or(if mode == "dledger" { "4.9.4" } else { "5.5.0" }.to_owned()).leak();
+        let [has_proxies, is_by_hand] = ["PROXIES", "BY_HAND"].map(|name| variable(name).is_some());
+        let (release, has_small_files) = (variable("RELEASE"), seed % 2 == 0);
+        let cluster = Cluster { mode, version, release, has_small_files, has_proxies, is_by_hand };
+        if is_by_hand && !["2m-2s-sync", "2m-2s-async"].contains(&mode) {
+            return Err("BY_HAND needs the mode 2m-2s-sync or 2m-2s-async".to_owned());
+        }
+        let shape = cluster.shape();
+        let mut schedule = match variable("SCHEDULE") {
+            Some(path) => fs::read_to_string(&path).map_err(|error| format!("{path}: {error}"))?.parse()?,
+            None => shape.draw(seed, ENDLESS),
+        };
+        let fits = |it: &Step| {
+            let has_place = shape.hosts.contains(&&*it.host) && !shape.without.contains(&it.action);
+            has_place && (!is_by_hand || (it.action.is_fault() && it.target != "agent"))
+        };
+        schedule.0.iter_mut().for_each(|steps| steps.retain(fits));
+        schedule.0.retain(|steps| !steps.is_empty());
+        let name = format!("{mode}-{version}-{seed}{}", if is_by_hand { "-by-hand" } else { "" });
+        let folder = root().join("target/campaign").join(name);
+        Ok(Self { cluster, seed, schedule, time: minutes("MINUTES", 60), folder })
+    }
+
+    /// Runs a schedule on a new cluster, and writes its history, page and logs into a folder. Returns what ran, and the
+    /// first finding with its episode.
+    fn run(&self, schedule: &Schedule, folder: &Path) -> (Schedule, Option<(Finding, usize)>) {
+        let mut lab = self.cluster.bring_up();
+        let units = if self.cluster.is_by_hand { "hand-" } else { "rocketmq-" };
+        let mut run = Run::start(&mut lab, &self.cluster.shape().groups, units, self.seed);
+        let (began, mut done, mut is_whole) = (Instant::now(), Schedule::default(), true);
+        for (steps, number) in schedule.0.iter().zip(1..) {
+            if !is_whole || began.elapsed() > self.time {
+                break;
+            }
+            println!("episode {number}, after {} s", began.elapsed().as_secs());
+            is_whole = run.episode(steps);
+            done.0.push(steps.clone());
+        }
+        let text = run.finish(is_whole);
+        fs::create_dir_all(folder).unwrap();
+        fs::write(folder.join("schedule"), format!("# SEED={}\n{done}", self.seed)).unwrap();
+        fs::write(folder.join("history"), &text).unwrap();
+        keep_logs(&lab, folder);
+        let history = History::parse(&text).unwrap();
+        let judgement = model::judge(&history, self.cluster.promise());
+        let title = format!("{}, seed {}", self.cluster.name().replace('`', ""), self.seed);
+        fs::write(folder.join("index.html"), page::render(&title, &history, &judgement)).unwrap();
+        println!("{title}: {}", table::summary(&history, &judgement));
+        judgement.findings.iter().for_each(|it| println!("FINDING in episode {}: {it}", history.episode_at(it.at) + 1));
+        if folder == self.folder && self.cluster.release.is_none() {
+            self.keep_costs(&history, &judgement);
+        }
+        (done, judgement.findings.first().map(|it| (it.clone(), history.episode_at(it.at))))
+    }
+
+    fn keep_costs(&self, history: &History, judgement: &model::Judgement) {
+        let commit =
+            Command::new("git").current_dir(root()).args(["describe", "--always", "--dirty"]).output().unwrap();
+        let commit = vm::text(&commit).trim().to_owned();
+        let run = Cost { cluster: self.cluster.name(), is_by_hand: self.cluster.is_by_hand, commit, ..Cost::default() };
+        let lines =
+            table::costs(history, judgement, &run).into_iter().map(|it| serde_json::to_string(&it).unwrap() + "\n");
+        File::create(self.folder.join("costs")).unwrap().write_all(lines.collect::<String>().as_bytes()).unwrap();
+    }
+
+    /// Looks for a shorter schedule that breaks the same rule, for at most `SHRINK` minutes.
+    fn shrink(&self, schedule: &Schedule, finding: &Finding, episode: usize) {
+        let (end, mut tries) = (Instant::now() + minutes("SHRINK", 30), 0);
+        let shortest = schedule.shrink(episode, |shorter| {
+            tries += 1;
+            let folder = self.folder.join(format!("try-{tries}"));
+            Instant::now() < end && self.run(shorter, &folder).1.is_some_and(|it| it.0.rule == finding.rule)
+        });
+        fs::write(self.folder.join("shortest.schedule"), format!("# SEED={}; {finding}\n{shortest}", self.seed))
+            .unwrap();
+    }
+}
+
+fn keep_logs(lab: &Lab, folder: &Path) {
+    for vm in &lab.vms {
+        let journal = vm.command_if_up(&["journalctl", "--no-pager", "-o", "short-unix", "-u", "rocketmq*"]);
+        let journal = journal.map(|mut it| it.output().unwrap().stdout).unwrap_or_default();
+        fs::write(folder.join(format!("{}.journal", vm.name)), journal).unwrap();
+        let script = r#"cd "$0" && tar -czf "$1" --ignore-failed-read */logs */console.log */notes */set-aside"#;
+        let archive = folder.join(format!("{}.tar.gz", vm.name));
+        let _ = Command::new("sh").args(["-c", script]).args([vm.path(DATA), archive]).output();
+    }
+}
+
+pub fn main() -> ExitCode {
+    let campaign = match Campaign::from_environment() {
+        Ok(campaign) => campaign,
+        Err(why) => {
+            eprintln!("campaign: {why}");
+            return ExitCode::from(2);
+        }
+    };
+    println!("SEED={} MODE={}", campaign.seed, campaign.cluster.mode);
+    let _ = fs::remove_dir_all(&campaign.folder);
+    let (schedule, found) = campaign.run(&campaign.schedule, &campaign.folder);
+    println!("{}", campaign.folder.join("index.html").display());
+    match found {
+        Some((finding, episode)) if !campaign.cluster.is_by_hand => {
+            campaign.shrink(&schedule, &finding, episode);
+            ExitCode::FAILURE
+        }
+        _ => ExitCode::SUCCESS,
+    }
+}
+
+/// Writes the tables of docs/guarantees.md from all runs in target/campaign.
+pub fn write_guarantees() -> ExitCode {
+    let runs = fs::read_dir(root().join("target/campaign")).into_iter().flatten().flatten();
+    let lines: String = runs.filter_map(|run| fs::read_to_string(run.path().join("costs")).ok()).collect();
+    let costs: Vec<Cost> = lines.lines().map(|line| serde_json::from_str(line).unwrap()).collect();
+    if costs.is_empty() {
+        eprintln!("campaign: target/campaign has no run; start one with `make campaign`");
+        return ExitCode::from(2);
+    }
+    let path = root().join("docs/guarantees.md");
+    let page = fs::read_to_string(&path).unwrap();
+    fs::write(path, format!("{}{TABLES}{}", page.split(TABLES).next().unwrap(), table::tables(&costs))).unwrap();
+    ExitCode::SUCCESS
+}
+
+/// The campaign's share of `make test`.
+pub fn overlapping_faults_of_one_schedule_break_no_rule(lab: &mut Lab) {
+    let schedule: Schedule = include_str!("quick.schedule").parse().unwrap();
+    lab.vms.iter().for_each(faults::equip);
+    let mut run = Run::start(lab, &GROUPS, "rocketmq-", 0);
+    let is_whole = schedule.0.iter().all(|steps| run.episode(steps));
+    let text = run.finish(is_whole);
+    let history = History::parse(&text).unwrap();
+    let judgement = model::judge(&history, Promise::TwoHostsOrOneDisk);
+    println!("  {}", table::summary(&history, &judgement));
+    assert_eq!(judgement.findings, []);
+    assert_eq!(history.spans().count(), schedule.0.iter().flatten().count(), "a step took no effect");
+}

@@ -1,0 +1,111 @@
+//! Writes the campaign's own events (`model::history`), and what the agents say every two seconds.
+
+use rocketmq_agent::host::web;
+use serde_json::Value;
+use std::{
+    collections::BTreeMap,
+    fs::File,
+    io::Write,
+    net::Ipv4Addr,
+    path::Path,
+    sync::{Arc, Mutex, Weak},
+    thread,
+    time::{Duration, SystemTime, UNIX_EPOCH},
+};
+
+const PERIOD: Duration = Duration::from_secs(2);
+
+pub struct Recorder(Arc<Tape>);
+
+struct Tape {
+    file: File,
+    /// What each agent answered last to `/v1/cluster`; null if it did not. Untyped, so that any release can be read.
+    reports: Mutex<BTreeMap<&'static str, Value>>,
+}
+
+impl Tape {
+    fn note(&self, event: &str) {
+        self.note_at(Recorder::now(), event);
+    }
+
+    fn note_at(&self, at: u128, event: &str) {
+        (&self.file).write_all(format!("{at} {}\n", event.replace('\n', " ")).as_bytes()).unwrap();
+    }
+
+    fn note_report(&self, host: &str, address: Ipv4Addr, report: &Value) {
+        let Some(verdict) = report["verdict"].as_str() else { return };
+        self.note(&format!("STATUS {host} {verdict}"));
+        for it in
+            instances(report, host).filter(|it| it["instance"].as_str().is_some_and(|it| it.starts_with("broker")))
+        {
+            let (group, ids) = (it["instance"].as_str().unwrap(), ids(it).collect::<Vec<_>>().join(" "));
+            self.note(&format!("MEMBER {host} {address} {group} {} {ids}", it["timeline"]));
+        }
+    }
+}
+
+pub fn items(list: &Value) -> impl Iterator<Item = &Value> {
+    list.as_array().into_iter().flatten()
+}
+
+/// Returns the instances of one host in a cluster's report.
+pub fn instances<'r>(report: &'r Value, host: &'r str) -> impl Iterator<Item = &'r Value> {
+    items(&report["hosts"])
+        .filter(move |view| view["host"] == host)
+        .flat_map(|view| items(&view["report"]["instances"]))
+}
+
+/// Returns the ids of an instance's findings.
+pub fn ids(instance: &Value) -> impl Iterator<Item = &str> {
+    items(&instance["reasons"]).chain(items(&instance["warnings"])).filter_map(|it| it["id"].as_str())
+}
+
+impl Recorder {
+    pub fn new(path: &Path) -> Self {
+        Self(Arc::new(Tape {
+            file: File::options().create(true).append(true).open(path).unwrap(),
+            reports: Mutex::default(),
+        }))
+    }
+
+    pub fn note(&self, event: &str) {
+        self.0.note(event);
+    }
+
+    pub fn note_at(&self, at: u128, event: &str) {
+        self.0.note_at(at, event);
+    }
+
+    pub fn now() -> u128 {
+        SystemTime::now().duration_since(UNIX_EPOCH).unwrap().as_millis()
+    }
+
+    pub fn report(&self, host: &str) -> Value {
+        self.0.reports.lock().unwrap().get(host).cloned().unwrap_or_default()
+    }
+
+    /// Asks a host's agent until the recorder is dropped.
+    pub fn watch(&self, host: &'static str, address: Ipv4Addr) {
+        let tape = Arc::downgrade(&self.0);
+        thread::spawn(move || {
+            tokio::runtime::Builder::new_current_thread()
+                .enable_all()
+                .build()
+                .unwrap()
+                .block_on(ask(tape, host, address));
+        });
+    }
+}
+
+async fn ask(tape: Weak<Tape>, host: &'static str, address: Ipv4Addr) {
+    let (web, url) = (web::to_agents(2 * PERIOD).unwrap(), format!("http://{address}:9877/v1/cluster"));
+    loop {
+        let body = async { web.get(&url).send().await?.text().await }.await;
+        let report = body.ok().and_then(|body| serde_json::from_str(&body).ok()).unwrap_or_default();
+        let Some(tape) = tape.upgrade() else { return };
+        tape.note_report(host, address, &report);
+        tape.reports.lock().unwrap().insert(host, report);
+        drop(tape);
+        tokio::time::sleep(PERIOD).await;
+    }
+}
