@@ -410,6 +410,13 @@ tests:
     input_series:
       - {series: 'rocketmq_agent_instance_reason{cluster="c", host="vm1", name="broker-a", role="master", kind="warning", id="consumer-stuck"}', values: '1x9'}
       - {series: 'rocketmq_agent_instance_reason{cluster="c", host="vm1", name="broker-a", role="master", kind="warning", id="unread-expires"}', values: '1x9'}
+      - {series: 'rocketmq_agent_instance_reason{cluster="c", host="vm1", name="broker-a", role="master", kind="warning", id="consumer-absent"}', values: '1x9'}
+      - {series: 'rocketmq_group_diff{cluster="c", broker="broker-a", group="G", topic="T"}', values: '6x9'}
+      - {series: 'rocketmq_group_diff{cluster="c", broker="broker-b", group="G", topic="T"}', values: '6x9'}
+      - {series: 'rocketmq_agent_consumer_max_lag{cluster="c", broker="broker-a", group="G", topic="T"}', values: '10x9'}
+      - {series: 'rocketmq_group_dlqdiff{cluster="c", broker="broker-a", group="G", topic="%DLQ%G"}', values: '6x9'}
+      - {series: 'rocketmq_group_dlqdiff{cluster="c", broker="broker-b", group="G", topic="%DLQ%G"}', values: '6x9'}
+      - {series: 'rocketmq_agent_consumer_max_lag{cluster="c", broker="broker-a", group="G", topic="%DLQ%G"}', values: '10x9'}
     alert_rule_test:
       - {alertname: RocketMQConsumerStuck, eval_time: 4m}
       - alertname: RocketMQConsumerStuck
@@ -427,5 +434,32 @@ tests:
           - exp_labels: {severity: critical, cluster: c}
             exp_annotations:
               summary: "Retention will delete unread messages of c"
-              description: "They are in the last quarter of fileReservedTime. `rocketmq-agent consumers` names the consumer group."
+              description: "They are near the end of fileReservedTime. `rocketmq-agent consumers` names the consumer group."
               runbook: rocketmq-agent explain unread-expires
+      - {alertname: RocketMQConsumerBehind, eval_time: 4m}
+      - alertname: RocketMQConsumerBehind
+        eval_time: 5m
+        exp_alerts:
+          - exp_labels: {severity: warning, cluster: c}
+            exp_annotations:
+              summary: "A consumer group of c is far behind"
+              description: "Its backlog exceeds max_lag or max_age of the cluster file. `rocketmq-agent consumers` names it."
+              runbook: rocketmq-agent explain consumer-behind
+      - {alertname: RocketMQConsumerAbsent, eval_time: 4m}
+      - alertname: RocketMQConsumerAbsent
+        eval_time: 5m
+        exp_alerts:
+          - exp_labels: {severity: warning, cluster: c}
+            exp_annotations:
+              summary: "A consumer group of c has no consumer"
+              description: "Its messages have waited for longer than absent_after. `rocketmq-agent consumers` names it."
+              runbook: rocketmq-agent explain consumer-absent
+      - {alertname: RocketMQDeadLetters, eval_time: 4m}
+      - alertname: RocketMQDeadLetters
+        eval_time: 5m
+        exp_alerts:
+          - exp_labels: {severity: warning, cluster: c}
+            exp_annotations:
+              summary: "A consumer group of c has dead letters"
+              description: "They exceed max_dead_letters of the cluster file. `rocketmq-agent consumers` names the group."
+              runbook: rocketmq-agent explain dead-letters

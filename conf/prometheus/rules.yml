@@ -251,5 +251,33 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "Retention will delete unread messages of {{ $labels.cluster }}"
-          description: "They are in the last quarter of fileReservedTime. `rocketmq-agent consumers` names the consumer group."
+          description: "They are near the end of fileReservedTime. `rocketmq-agent consumers` names the consumer group."
           runbook: rocketmq-agent explain unread-expires
+      - alert: RocketMQConsumerBehind
+        expr: >-
+          max by (cluster) (rocketmq_agent_instance_reason{id="consumer-behind"}) or count by (cluster) (
+          sum by (cluster, job, group, topic) (rocketmq_group_diff or rocketmq_group_retrydiff) > max by (cluster, job, group, topic) (rocketmq_agent_consumer_max_lag))
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "A consumer group of {{ $labels.cluster }} is far behind"
+          description: "Its backlog exceeds max_lag or max_age of the cluster file. `rocketmq-agent consumers` names it."
+          runbook: rocketmq-agent explain consumer-behind
+      - alert: RocketMQConsumerAbsent
+        expr: max by (cluster) (rocketmq_agent_instance_reason{id="consumer-absent"})
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "A consumer group of {{ $labels.cluster }} has no consumer"
+          description: "Its messages have waited for longer than absent_after. `rocketmq-agent consumers` names it."
+          runbook: rocketmq-agent explain consumer-absent
+      - alert: RocketMQDeadLetters
+        expr: >-
+          count by (cluster) (
+          sum by (cluster, job, group, topic) (rocketmq_group_dlqdiff) > max by (cluster, job, group, topic) (rocketmq_agent_consumer_max_lag))
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "A consumer group of {{ $labels.cluster }} has dead letters"
+          description: "They exceed max_dead_letters of the cluster file. `rocketmq-agent consumers` names the group."
+          runbook: rocketmq-agent explain dead-letters

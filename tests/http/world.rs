@@ -85,6 +85,7 @@ pub fn instance(instance: &str, role: Role, address: &str) -> InstanceReport {
 pub fn backlogs() -> Vec<Backlog> {
     let backlog =
         Backlog { group: "Buyers".into(), lag: 3, lag_seconds: Some(2), consumers: Some(1), ..Backlog::default() };
+    let backlog = Backlog { max_lag: Some(100), ..backlog };
     ["Orders", "%RETRY%Buyers", "%DLQ%Buyers"].map(|topic| Backlog { topic: topic.into(), ..backlog.clone() }).into()
 }
 

@@ -93,11 +93,12 @@ impl Consumers {
             Box::pin(async move { NameServer::new(client, format!("{address}"), TIMEOUT).cluster_info().await })
         };
         let routes = select_ok(namesrvs.into_iter().map(ask)).await.context(none)?.0;
+        let declared = &cluster.topology.declared;
         let of_group = async |group: BrokerName| {
             let mut why = text!("no NameServer lists it", "NameServer 里没有它").into();
             // The master comes first. Without it, consumers read from a slave and commit there.
             for address in routes.groups.get(group.as_str()).into_iter().flat_map(|it| it.addresses.values()) {
-                match Survey::default().of(&Broker::new(client, address, TIMEOUT), &self.groups).await {
+                match Survey::default().of(&Broker::new(client, address, TIMEOUT), &self.groups, declared).await {
                     Ok(backlogs) => return Ok(backlogs),
                     Err(error) if error.is_answer() => return Err((group, Text::of(&error).into())),
                     Err(error) => why = Text::of(&error).into(),
@@ -115,6 +116,7 @@ impl Consumers {
         for it in backlogs.iter_mut().filter(|it| it.lag > 0) {
             let same = watched.iter().find(|other| (&other.group, &other.topic) == (&it.group, &it.topic));
             it.stuck_since = same.and_then(|other| other.stuck_since);
+            it.absent_since = same.and_then(|other| other.absent_since).filter(|_| it.consumers == Some(0));
         }
         sort(&mut backlogs);
         Ok(Found { backlogs, uncounted })

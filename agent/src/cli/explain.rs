@@ -86,6 +86,8 @@ fn meaning_of(id: &str) -> Option<Meaning> {
 
 /// The most places whose effects are listed under one cause.
 const PLACES: usize = 6;
+/// The most problems of consumer groups that are listed without `--all`.
+const CONSUMERS: usize = 3;
 
 const WHY: Text = Text::fixed("Why it matters: ", "为什么要紧：");
 const NEXT: Text = Text::fixed("Next: ", "怎么办：");
@@ -140,7 +142,14 @@ fn everything(report: &ClusterReport) -> String {
 fn in_short(report: &ClusterReport) -> String {
     let (brief, problems) = (Brief::of(report), causes(report));
     let mut text = opening(report, &brief, problems.len());
-    for (index, Problem { point, effects }) in problems.iter().enumerate() {
+    // Hundreds of consumer groups may be behind for one reason.
+    let mut of_consumers = 0;
+    let listed = problems.iter().filter(|it| {
+        let is_one = explain::backlogs::group_of(&it.point.cause).is_some();
+        of_consumers += usize::from(is_one);
+        !is_one || of_consumers <= CONSUMERS
+    });
+    for (index, Problem { point, effects }) in listed.enumerate() {
         if index == 0 && brief.cause.is_some() {
             text += &beside_the_brief(point);
         } else {
@@ -149,7 +158,7 @@ fn in_short(report: &ClusterReport) -> String {
         }
         text += &effects_in_words(effects);
     }
-    if problems.iter().any(|it| !it.effects.is_empty() || it.point.next.len() > 1) {
+    if of_consumers > CONSUMERS || problems.iter().any(|it| !it.effects.is_empty() || it.point.next.len() > 1) {
         text += &text!(
             "\n`rocketmq-agent explain --all` lists every finding with its details.\n",
             "\n`rocketmq-agent explain --all` 列出每一项发现及其细节。\n"

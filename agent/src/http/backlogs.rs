@@ -28,6 +28,9 @@ pub(super) fn write(families: &mut Families<'_>, report: &HostReport) -> fmt::Re
     each("rocketmq_group_get_latency_by_storetime", "The age of its oldest unread message, in milliseconds.", |it| {
         it.lag_seconds.map(|seconds| seconds.saturating_mul(1000))
     })?;
+    each("rocketmq_agent_consumer_max_lag", "The limit of a backlog on all brokers together.", |it| {
+        it.max_lag.filter(|_| !it.is_quiet)
+    })?;
     each("rocketmq_agent_consumer_connections", "Connections of a consumer group that is behind.", |it| it.consumers)
 }
 

@@ -17,6 +17,7 @@ use rocketmq_agent_domain::{
         finding::MASTER_UNREACHABLE,
         report::{HostReport, InstanceReport},
     },
+    topology::{Declared, Thresholds},
     vocabulary::{InstanceName, Role, Timestamp},
 };
 use std::{
@@ -32,6 +33,8 @@ const EVERY: Duration = Duration::from_secs(60);
 const PACE: Duration = Duration::from_millis(200);
 /// A group that has read a message of this age is not behind enough to fetch its oldest unread message for.
 const RECENT: Duration = Duration::from_secs(60);
+/// The most queues of a topic whose oldest unread message is fetched.
+const DATED: usize = 4;
 /// RocketMQ's own consumer groups begin like this (`MixAll.CID_RMQ_SYS_PREFIX`).
 const SYSTEM: &str = "CID_RMQ_SYS_";
 
@@ -51,7 +54,12 @@ impl Survey {
     ///
     /// # Errors
     /// The broker does not answer.
-    pub async fn of(&mut self, broker: &Broker, only: &[String]) -> Result<Vec<Backlog>, RemotingError> {
+    pub async fn of(
+        &mut self,
+        broker: &Broker,
+        only: &[String],
+        declared: &Declared,
+    ) -> Result<Vec<Backlog>, RemotingError> {
         let offsets = broker.consumer_offsets().await?;
         let groups = offsets.into_keys().filter_map(|entry| Some(entry.split_once('@')?.1.to_owned()));
         let groups = groups.filter(|it| !it.starts_with(SYSTEM) && it != TOOLS_CONSUMER_GROUP);
@@ -66,13 +74,20 @@ impl Survey {
         let dead: BTreeSet<String> = topics.filter(|topic| topic.starts_with(DEAD_LETTERS)).collect();
         let mut all = Vec::new();
         for group in &groups {
-            all.extend(self.of_group(broker, group, retention).await?);
+            let thresholds = declared.thresholds_of(group);
+            all.extend(match self.of_group(broker, group, retention, &thresholds).await {
+                // One late answer must not void a survey of minutes, and end its findings.
+                Err(_) if self.is_gentle => self.of_group(broker, group, retention, &thresholds).await?,
+                found => found?,
+            });
             if let Some(topic) = dead.get(&format!("{DEAD_LETTERS}{group}")) {
                 self.pause(2).await;
                 let count =
                     broker.max_offset(topic, 0).await?.saturating_sub(broker.min_offset(topic, 0).await?.max(0));
-                let backlog = |lag| Backlog { group: group.into(), topic: topic.into(), lag, ..Backlog::default() };
-                all.extend(u64::try_from(count).ok().filter(|count| *count > 0).map(backlog));
+                let backlog = |lag| Backlog::new(group, topic, lag, &thresholds);
+                // A group that reads its own dead letters has a backlog of them already.
+                let is_read = all.iter().rev().take_while(|it| it.group == *group).any(|it| it.topic == *topic);
+                all.extend(u64::try_from(count).ok().filter(|count| *count > 0 && !is_read).map(backlog));
             }
         }
         Ok(all)
@@ -83,29 +98,40 @@ impl Survey {
         broker: &Broker,
         group: &str,
         retention: Option<Duration>,
+        thresholds: &Thresholds,
     ) -> Result<Vec<Backlog>, RemotingError> {
         self.pause(1).await;
-        let queues = broker.progress(group).await?;
-        let mut consumers = None;
-        if !self.is_gentle || queues.iter().any(|it| it.lag() > 0) {
+        let mut reading = broker.progress(group).await?;
+        if !self.is_gentle || reading.queues.iter().any(|it| it.lag() > 0) {
             self.pause(1).await;
-            consumers = broker.consumers(group).await.ok();
+            reading.connections = broker.consumers(group).await.ok();
         }
         let now = clock::now();
-        let mut backlogs = self.groups.entry(group.to_owned()).or_default().see(group, &queues, consumers, now);
+        let mut backlogs = self.groups.entry(group.to_owned()).or_default().see(group, &reading, thresholds, now);
+        // An estimate must not cross the limit.
+        let recent = thresholds.max_age.map_or(RECENT, |limit| limit.min(RECENT));
+        reading.queues.sort_by_key(|it| it.read_until);
         for backlog in &mut backlogs {
-            let unread = queues.iter().filter(|it| it.lag() > 0 && backlog.topic == it.topic);
-            match unread.min_by_key(|it| it.read_until) {
-                None => backlog.lag_seconds = Some(0),
-                Some(Progress { read_until: Some(at), .. }) if now.since(*at) < RECENT => backlog.date(*at, now, None),
-                Some(queue) => {
-                    self.pause(2).await;
-                    let first = broker.min_offset(&queue.topic, queue.queue).await?;
-                    backlog.has_expired = queue.offset < first;
-                    if let Some(at) = stored_at(broker, queue, queue.offset.max(first)).await {
-                        backlog.date(at, now, retention);
+            let (topic, mut oldest) = (backlog.topic.clone(), None);
+            for queue in reading.queues.iter().filter(|it| it.lag() > 0 && topic == it.topic).take(DATED) {
+                let at = match queue.read_until {
+                    // Its unread messages are younger than those that it has read.
+                    Some(at) if oldest.is_some_and(|oldest: Timestamp| oldest.since(at) < Duration::from_secs(1)) => {
+                        break;
                     }
-                }
+                    Some(at) if now.since(at) < recent => Some(at),
+                    _ => {
+                        self.pause(2).await;
+                        let first = broker.min_offset(&queue.topic, queue.queue).await?;
+                        backlog.has_expired |= queue.offset < first;
+                        stored_at(broker, queue, queue.offset.max(first)).await
+                    }
+                };
+                oldest = oldest.into_iter().chain(at).min();
+            }
+            match oldest {
+                Some(at) => backlog.date(at, now, retention, thresholds),
+                None => backlog.lag_seconds = (backlog.lag == 0).then_some(0),
             }
         }
         Ok(backlogs)
@@ -153,10 +179,15 @@ pub fn spawn(
 ) -> watch::Receiver<Backlogs> {
     let (backlogs, seen) = watch::channel(Backlogs::new());
     tokio::spawn(async move {
-        let (client, mut watched) = (Client::new(TIMEOUT), BTreeMap::new());
+        let (client, mut watched) = (Client::new(TIMEOUT), BTreeMap::<InstanceName, Watched>::new());
+        let mut declared = Declared::default();
         while !backlogs.is_closed() {
             sleep(EVERY).await;
             let (desired, report) = (Arc::clone(&desired.borrow()), report.borrow().clone());
+            if desired.declared != declared {
+                declared.clone_from(&desired.declared);
+                watched.values_mut().for_each(|it| it.read_to = None);
+            }
             let brokers: Vec<&InstanceReport> =
                 report.iter().flat_map(|it| &it.instances).filter(|it| has_consumers(it)).collect();
             let is_kept = |name: &InstanceName| brokers.iter().any(|it| it.instance == *name);
@@ -179,8 +210,9 @@ impl Watched {
     async fn look(&mut self, client: &Client, desired: &Desired, it: &InstanceReport) -> Option<Vec<Backlog>> {
         let address = desired.instance(&it.instance).filter(|_| it.max_offset != self.read_to)?.address;
         acl::renew(client, desired);
-        let found = self.survey.of(&Broker::new(client, address.to_string(), TIMEOUT), &[]).await;
-        let is_read = |backlog: &Backlog| backlog.lag == 0 || backlog.kind() == Kind::DeadLetters;
+        let found = self.survey.of(&Broker::new(client, address.to_string(), TIMEOUT), &[], &desired.declared).await;
+        // Dead letters with a limit are counted again, so that their finding ends when they are deleted.
+        let is_read = |it: &Backlog| it.lag == 0 || it.kind() == Kind::DeadLetters && it.max_lag.is_none();
         self.read_to = it.max_offset.filter(|_| found.as_ref().is_ok_and(|all| all.iter().all(is_read)));
         let found = found.inspect_err(|error| debug!(instance = %it.instance, "cannot count the backlogs: {error}"));
         Some(worst(found.unwrap_or_default()))

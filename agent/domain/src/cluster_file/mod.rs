@@ -24,7 +24,7 @@ pub use reader::{At, Properties, Section, quoted};
 pub use rename::renamed;
 pub use saved::{LONGEST_FILE, is_same_file, saved};
 pub use syntax::document;
-pub use topics::{ConsumerGroupFile, TopicFile, UserFile};
+pub use topics::{ConsumerGroupFile, ThresholdsFile, TopicFile, UserFile};
 
 use crate::{
     cluster_file::choices::{Admission, Native, OnHang, Restart, SyncPolicy, Zones},
@@ -139,6 +139,8 @@ pub struct ClusterFile {
     pub named_groups: Vec<GroupFile>,
     /// `[[topic]]`, in order.
     pub topics: Vec<TopicFile>,
+    /// `[consumers]`.
+    pub consumers: ThresholdsFile,
     /// `[[consumer_group]]`, in order.
     pub consumer_groups: Vec<ConsumerGroupFile>,
     /// `[[user]]`, in order.

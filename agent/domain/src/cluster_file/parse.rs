@@ -104,6 +104,7 @@ pub fn parse<'a>(text: &'a str, known: &Addresses, problems: &RefCell<Problems<'
         limits: read_limits(&root),
         named_groups: root.sections("group").iter().map(read_group).collect(),
         topics: root.sections("topic").iter().map(topics::read_topic).collect(),
+        consumers: root.section("consumers").as_ref().map(topics::read_thresholds).unwrap_or_default(),
         consumer_groups: root.sections("consumer_group").iter().map(topics::read_consumer_group).collect(),
         users: root.sections("user").iter().map(topics::read_user).collect(),
     }

@@ -11,7 +11,7 @@ use broker::BROKER;
 use group::GROUP;
 use host::HOST;
 use services::{DASHBOARD, EXPORTER, METRICS, PROXY};
-use topics::{ACL, CONSUMER_GROUP, TOPIC, USER};
+use topics::{ACL, CONSUMER_GROUP, CONSUMERS, TOPIC, USER};
 
 /// The type of a key's value.
 #[derive(Debug, Clone, Copy)]
@@ -111,6 +111,12 @@ pub const ROOT: &[Key] = &[
         Kind::Sections(TOPIC),
         "",
         "One table for each topic that every master should have. The agents create what is missing, and never delete a topic: `docs/operate/topics.md`.",
+    ),
+    key(
+        "consumers",
+        Kind::Section(CONSUMERS),
+        "",
+        "When the agents report a consumer group: `docs/operate/consumers.md`. `[[consumer_group]]` overrides each key.",
     ),
     key(
         "consumer_group",

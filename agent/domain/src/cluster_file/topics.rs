@@ -1,4 +1,4 @@
-//! `[[topic]]`, `[[consumer_group]]` and `[[user]]`.
+//! `[[topic]]`, `[consumers]`, `[[consumer_group]]` and `[[user]]`.
 
 use super::{
     choices::MessageType,
@@ -10,9 +10,9 @@ use crate::{
         topics::Permission,
         users::{Action, Decision, Network, Networks, Pattern, Resource},
     },
-    vocabulary::{ConsumerGroup, TopicName},
+    vocabulary::{ConsumerGroup, Span, TopicName},
 };
-use std::{fmt::Display, str::FromStr};
+use std::{fmt::Display, str::FromStr, time::Duration};
 
 /// `[[topic]]`.
 #[derive(Debug)]
@@ -34,6 +34,19 @@ pub struct ConsumerGroupFile {
     pub order: Option<At<bool>>,
     pub permission: Option<At<Permission>>,
     pub broadcast: Option<At<bool>>,
+    pub thresholds: ThresholdsFile,
+}
+
+/// `[consumers]`, and the same keys of a `[[consumer_group]]`.
+#[derive(Debug, Default)]
+pub struct ThresholdsFile {
+    pub max_lag: Option<u64>,
+    pub max_age: Option<Duration>,
+    pub stuck_after: Option<Duration>,
+    pub absent_after: Option<Duration>,
+    pub max_dead_letters: Option<u64>,
+    pub expires_within: Option<Duration>,
+    pub report: Option<bool>,
 }
 
 /// `[[user]]`.
@@ -150,5 +163,29 @@ pub(super) fn read_consumer_group(section: &Section<'_, '_>) -> ConsumerGroupFil
         order: section.flag("order"),
         permission,
         broadcast: section.flag("broadcast"),
+        thresholds: read_thresholds(section),
+    }
+}
+
+pub(super) fn read_thresholds(section: &Section<'_, '_>) -> ThresholdsFile {
+    let count = |key| section.integer(key, 0, i64::MAX).map(|it| it.value.unsigned_abs());
+    let time = |key| section.parsed::<Span>(key, "bad-duration").map(|it| it.map(|span| span.0));
+    // Two surveys must see such a state, and they are a minute apart.
+    let lasting = |key| {
+        let At { value, at } = time(key)?;
+        if value < Duration::from_secs(60) {
+            let is = text!("the value is {} s", "这里写的是 {} 秒", value.as_secs());
+            section.problem(at, "out-of-range", key, text!("must be at least 1m", "至少是 1m"), is);
+        }
+        Some(value)
+    };
+    ThresholdsFile {
+        max_lag: count("max_lag"),
+        max_age: time("max_age").map(|it| it.value),
+        stuck_after: lasting("stuck_after"),
+        absent_after: lasting("absent_after"),
+        max_dead_letters: count("max_dead_letters"),
+        expires_within: time("expires_within").map(|it| it.value),
+        report: section.flag("report").map(|it| it.value),
     }
 }

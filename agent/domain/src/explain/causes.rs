@@ -1,7 +1,7 @@
 //! Folds the effects of a problem under it. A lost host makes a dozen findings on the other hosts, and is one problem.
 //! In: the cluster's report. Out: every [`Point`] exactly once, as a cause or as an effect.
 
-use super::{Point, Weight, cluster};
+use super::{Point, Weight, backlogs::group_of, cluster};
 use crate::{
     health::{
         access::Serves,
@@ -10,9 +10,11 @@ use crate::{
         service::{Member, members},
         sighting::Presence,
     },
+    observed::ended::finding::ENDED_UNSEEN,
     vocabulary::{HostName, Role},
 };
 use serde::Serialize;
+use std::time::Duration;
 
 /// A cause with its effects.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]
@@ -40,8 +42,8 @@ const OF_THE_GROUP: [&str; 13] = [
 ];
 /// What instances find while a controller is away.
 const OF_CONTROLLERS: [&str; 3] = [finding::CONTROLLER_UNREACHABLE.id, finding::NO_LEADER.id, finding::SYNC_UNKNOWN.id];
-/// What every broker finds of one consumer group.
-const OF_CONSUMERS: [&str; 2] = [finding::CONSUMER_STUCK.id, finding::UNREAD_EXPIRES.id];
+/// A process that has run for this long is not late because of how the one before it ended.
+const RESTART: Duration = Duration::from_secs(60);
 /// States of an instance that another finding about it explains.
 const STATES: [&str; 3] = [finding::STOPPED.id, finding::STARTING.id, finding::NOT_ANSWERING.id];
 
@@ -116,8 +118,8 @@ impl Scene<'_> {
             _ if point.id == DOWN => Depth::Verdict,
             _ if is_silent_host(point) && presence != Some(Presence::Runs) => Depth::Host,
             _ if is_echo => Depth::Echo,
-            _ if is_away && point.cause.is_of_previous_process() => Depth::Absence,
-            _ if is_among(point, &OF_CONSUMERS) => Depth::Other,
+            _ if is_away && self.has_just_ended(point) => Depth::Absence,
+            _ if group_of(&point.cause).is_some() => Depth::Other,
             Weight::Notice => Depth::Other,
             // Something blocks a host on which nothing runs.
             _ if point.instance.is_none() && self.is_idle(point.host.as_ref()) => Depth::Absence,
@@ -128,6 +130,16 @@ impl Scene<'_> {
         }
     }
 
+    /// Returns whether a point tells why an instance has ended a moment ago.
+    fn has_just_ended(&self, point: &Point) -> bool {
+        let is_new = || {
+            let host = self.report.of_host(point.host.as_ref()?)?;
+            let it = self.report.instance(point.instance.as_ref()?.as_str(), &host.host)?;
+            Some(host.at.since(it.started_at?) < RESTART)
+        };
+        point.cause.is_of_previous_process() && !ENDED_UNSEEN.is(&point.cause) && is_new() == Some(true)
+    }
+
     fn is_idle(&self, host: Option<&HostName>) -> bool {
         self.members.iter().filter(|it| Some(it.host) == host).map(|it| it.answers).max() == Some(Serves::No)
     }
@@ -135,15 +147,16 @@ impl Scene<'_> {
     fn explains(&self, depth: Depth, cause: &Point, effect: &Point) -> bool {
         let is_here = cause.host == effect.host;
         let is_in_group = cause.instance == effect.instance && is_among(effect, &OF_THE_GROUP);
-        let is_same = is_here && cause.what == effect.what
-            || is_among(cause, &OF_CONSUMERS) && cause.cause.values.get("group") == effect.cause.values.get("group");
-        if cause.id == effect.id && is_same {
+        if cause.id == effect.id && is_here && cause.what == effect.what {
             return true;
+        }
+        if let Some(group) = group_of(&cause.cause) {
+            return finding::CONSUMER_BEHIND.is(&effect.cause) && group_of(&effect.cause) == Some(group);
         }
         if let Some(host) = cause.host.as_ref().filter(|_| is_silent_host(cause)) {
             return waits_for(effect, host) || depth == Depth::Host && self.follows_from_loss(effect, host);
         }
-        let is_its_state = is_here && is_among(effect, &STATES);
+        let is_its_state = is_here && (is_among(effect, &STATES) || effect.cause.is_of_previous_process());
         match (depth, self.member(cause).map(|it| it.role)) {
             (Depth::Absence, None) => {
                 is_its_state || cause.host.as_ref().is_some_and(|it| self.follows_from_loss(effect, it))

@@ -2,6 +2,7 @@
 //! it matters and what to do next. In: the report of the whole cluster. Out: [`Point`]s. [`meaning`] explains what each
 //! id means in general.
 
+pub mod backlogs;
 pub mod brief;
 pub mod causes;
 pub mod changes;
@@ -98,6 +99,7 @@ pub fn cluster(report: &ClusterReport) -> Vec<Point> {
         let what = text!("operation {}: {}", "操作 {}：{}", it.name, it.waits.what).into();
         Point::new(Weight::Waits, None, None, &Cause { what, ..it.waits.clone() }, Some(it.waits_since))
     }));
+    points.extend(backlogs::points(report));
     let holes = report.vulnerabilities.iter();
     points.extend(holes.map(|hole| Point::of_cluster(Weight::Notice, "known-vulnerability", hole)));
     // The sort is stable, so equally severe problems stay in the order of the file.
@@ -162,14 +164,8 @@ fn of_instance(host: &HostName, it: &InstanceReport, points: &mut Vec<Point>) {
     let mut put =
         |weight, cause: &Cause, since| points.push(Point::new(weight, Some(host), Some(&it.instance), cause, since));
     it.reasons.iter().for_each(|cause| put(weight, cause, it.state_since));
-    for cause in &it.warnings {
-        // These leave the broker ready, but a person must act.
-        if health::finding::CONSUMER_STUCK.is(cause) {
-            put(Weight::Wrong, cause, it.backlogs.iter().filter_map(|backlog| backlog.stuck_since).min());
-        } else {
-            put(if health::finding::UNREAD_EXPIRES.is(cause) { Weight::Wrong } else { Weight::Notice }, cause, None);
-        }
-    }
+    let own = it.warnings.iter().filter(|cause| backlogs::group_of(cause).is_none());
+    own.for_each(|cause| put(Weight::Notice, cause, None));
     match &it.rollout {
         Some(turn) => {
             let waits = turn.waits.clone().unwrap_or_else(|| cause("in-flight", "", ""));

@@ -3,6 +3,7 @@
 
 use super::{
     Point, Weight,
+    backlogs::group_of,
     brief::{Brief, headline},
     causes::causes,
     cluster,
@@ -70,7 +71,8 @@ fn problems(report: &ClusterReport) -> Vec<Point> {
 
 fn key(point: &Point) -> String {
     let place = [point.host.as_ref().map(ToString::to_string), point.instance.as_ref().map(ToString::to_string)];
-    place.into_iter().flatten().chain([point.id.to_string()]).collect::<Vec<_>>().join(" ")
+    let place = place.into_iter().flatten().chain(group_of(&point.cause).map(ToString::to_string));
+    place.chain([point.id.to_string()]).collect::<Vec<_>>().join(" ")
 }
 
 /// The format of a message.

@@ -2,12 +2,23 @@
 //! and again. Out: a [`Backlog`] for each topic, and warnings. A backlog never makes a broker unready.
 
 use super::finding;
-use crate::vocabulary::{Cause, Line, Timestamp};
+use crate::{
+    messages::Finding,
+    topology::Thresholds,
+    vocabulary::{Cause, Line, Timestamp},
+};
 use serde::{Deserialize, Serialize};
 use std::{cmp::Reverse, collections::BTreeMap, fmt::Display, time::Duration};
 
-/// A queue that has messages and a consumer is stuck when its offset has not moved for this long.
-pub const STUCK_AFTER: Duration = Duration::from_secs(300);
+/// Every finding about a consumer group, the worst first.
+pub const FINDINGS: [Finding; 6] = [
+    finding::UNREAD_EXPIRES,
+    finding::CONSUMER_STUCK,
+    finding::CONSUMER_ABSENT,
+    finding::CONSUMER_BEHIND,
+    finding::CONSUMER_LATE,
+    finding::DEAD_LETTERS,
+];
 /// The most backlogs in a broker's report. This bounds its series.
 const REPORTED: usize = 50;
 /// `MixAll.RETRY_GROUP_TOPIC_PREFIX` and `DLQ_GROUP_TOPIC_PREFIX` (4.5.0-5.5.0).
@@ -44,14 +55,22 @@ pub struct Backlog {
     pub lag: u64,
     /// The age of the oldest unread message. Below a minute it is an upper bound.
     pub lag_seconds: Option<u64>,
-    /// The group's connections to the broker.
+    /// The group's connections to the broker; unknown for a group that reads without one, through a proxy.
     pub consumers: Option<u64>,
-    /// Since when a queue has stood still, once that is longer than [`STUCK_AFTER`].
+    /// Since when a queue has stood still, once that is longer than `stuck_after`.
     pub stuck_since: Option<Timestamp>,
-    /// Seconds until retention may delete the oldest unread message, in the last quarter of its time.
+    /// Since when the group has had no consumer, once that is longer than `absent_after`.
+    pub absent_since: Option<Timestamp>,
+    /// Seconds until retention may delete the oldest unread message, once that is within `expires_within`.
     pub expires_in: Option<u64>,
     /// Retention has deleted messages that the group had not read.
     pub has_expired: bool,
+    /// The limit of `lag` on all brokers together.
+    pub max_lag: Option<u64>,
+    /// The limit of `lag_seconds`.
+    pub max_seconds: Option<u64>,
+    /// The cluster file wants no findings about the group.
+    pub is_quiet: bool,
 }
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -69,6 +88,7 @@ pub enum Standing {
     Stuck,
     Expired,
     NoConsumer,
+    FarBehind,
     DeadLetters,
     Behind,
     UpToDate,
@@ -81,6 +101,7 @@ impl Display for Standing {
             Self::Stuck => text!("stuck", "停滞"),
             Self::Expired => text!("expired unread", "未读已过期"),
             Self::NoConsumer => text!("no consumer", "没有消费者"),
+            Self::FarBehind => text!("far behind", "严重落后"),
             Self::DeadLetters => text!("dead letters", "死信"),
             Self::Behind => text!("behind", "落后"),
             Self::UpToDate => text!("up to date", "已读完"),
@@ -89,6 +110,16 @@ impl Display for Standing {
 }
 
 impl Backlog {
+    /// Creates a backlog with the limits that apply to its topic.
+    pub fn new(group: &str, topic: &str, lag: u64, thresholds: &Thresholds) -> Self {
+        let is_quiet = !thresholds.is_reported;
+        let it = Self { group: group.into(), topic: topic.into(), lag, is_quiet, ..Self::default() };
+        match it.kind() {
+            Kind::DeadLetters => Self { max_lag: thresholds.max_dead_letters, ..it },
+            _ => Self { max_lag: thresholds.max_lag, max_seconds: thresholds.max_age.map(|age| age.as_secs()), ..it },
+        }
+    }
+
     pub fn kind(&self) -> Kind {
         match &self.topic {
             topic if topic.starts_with(DEAD_LETTERS) => Kind::DeadLetters,
@@ -105,15 +136,56 @@ impl Backlog {
             Self { stuck_since: Some(_), .. } => Standing::Stuck,
             Self { has_expired: true, .. } => Standing::Expired,
             Self { consumers: Some(0), .. } => Standing::NoConsumer,
+            _ if self.has_too_many() || self.is_too_old() => Standing::FarBehind,
             _ => Standing::Behind,
         }
     }
 
+    fn has_too_many(&self) -> bool {
+        self.max_lag.is_some_and(|limit| self.lag > limit)
+    }
+
+    fn is_too_old(&self) -> bool {
+        self.lag_seconds.zip(self.max_seconds).is_some_and(|(age, limit)| age > limit)
+    }
+
+    /// Returns whether it crosses the threshold of this finding.
+    pub fn has(&self, found: &Finding) -> bool {
+        let is_crossed = match *found {
+            _ if self.kind() == Kind::DeadLetters => *found == finding::DEAD_LETTERS && self.has_too_many(),
+            finding::UNREAD_EXPIRES => self.standing() == Standing::Expiring,
+            finding::CONSUMER_STUCK => self.stuck_since.is_some(),
+            finding::CONSUMER_ABSENT => self.absent_since.is_some(),
+            finding::CONSUMER_BEHIND => self.has_too_many(),
+            finding::CONSUMER_LATE => self.is_too_old() && !self.has_too_many(),
+            _ => false,
+        };
+        is_crossed && self.lag > 0 && !self.is_quiet
+    }
+
+    /// Returns a finding about it. `more` other backlogs have the same.
+    pub fn cause(&self, found: &Finding, more: usize) -> Cause {
+        let hours = self.expires_in.unwrap_or_default().div_ceil(3600).max(1);
+        // Clients choose the name, and an operator pastes the command into a shell.
+        let is_plain = self.group.chars().all(|sign| sign.is_ascii_alphanumeric() || "%_-".contains(sign));
+        found.with_known(&[
+            ("group", Some(&self.group)),
+            ("topic", Some(&self.topic)),
+            ("argument", (is_plain && !self.group.starts_with('-')).then_some(&self.group as _)),
+            ("lag", Some(&self.lag)),
+            ("hours", self.expires_in.map(|_| &hours as _)),
+            ("max_lag", self.max_lag.as_ref().map(|it| it as _)),
+            ("max_seconds", self.max_seconds.as_ref().map(|it| it as _)),
+            ("more", (more > 0).then_some(&more as _)),
+        ])
+    }
+
     /// Takes the store time of the oldest unread message. `retention` is the broker's `fileReservedTime`.
-    pub fn date(&mut self, oldest: Timestamp, now: Timestamp, retention: Option<Duration>) {
+    pub fn date(&mut self, oldest: Timestamp, now: Timestamp, retention: Option<Duration>, thresholds: &Thresholds) {
         let age = now.since(oldest);
         self.lag_seconds = Some(age.as_secs());
-        self.expires_in = retention.filter(|all| age >= *all * 3 / 4).map(|all| all.saturating_sub(age).as_secs());
+        let is_near = |all: &Duration| all.saturating_sub(age) <= thresholds.expires_within.unwrap_or(*all / 4);
+        self.expires_in = retention.filter(is_near).map(|all| all.saturating_sub(age).as_secs());
     }
 }
 
@@ -122,10 +194,16 @@ pub fn sort(backlogs: &mut [Backlog]) {
     backlogs.sort_by_cached_key(|it| (it.standing(), Reverse(it.lag), it.group.clone(), it.topic.clone()));
 }
 
-/// Returns the worst backlogs, for a broker's report.
+/// Returns the worst backlogs, for a broker's report. Those with a finding come first, then those that are nearest to
+/// their limit: the other brokers may have the rest.
 pub fn worst(mut backlogs: Vec<Backlog>) -> Vec<Backlog> {
     sort(&mut backlogs);
+    backlogs.sort_by_cached_key(|it| {
+        let tenths = it.max_lag.map(|limit| it.lag.saturating_mul(10) / limit.max(1)).unwrap_or_default();
+        (it.is_quiet, !FINDINGS.iter().any(|found| it.has(found)), Reverse(tenths))
+    });
     backlogs.truncate(REPORTED);
+    sort(&mut backlogs);
     backlogs
 }
 
@@ -134,13 +212,13 @@ pub fn merged(backlogs: impl IntoIterator<Item = Backlog>) -> Vec<Backlog> {
     let first = |a: Option<u64>, b: Option<u64>| a.into_iter().chain(b).min();
     let mut sums: BTreeMap<(Line, Line), Backlog> = BTreeMap::new();
     for it in backlogs {
-        let (group, topic) = (it.group.clone(), it.topic.clone());
-        let sum = sums.entry((group.clone(), topic.clone())).or_insert(Backlog { group, topic, ..Backlog::default() });
+        let sum = sums.entry((it.group.clone(), it.topic.clone())).or_insert_with(|| Backlog { lag: 0, ..it.clone() });
         sum.lag = sum.lag.saturating_add(it.lag);
         sum.lag_seconds = sum.lag_seconds.max(it.lag_seconds);
         // A consumer connects to every broker.
         sum.consumers = sum.consumers.max(it.consumers);
         sum.stuck_since = sum.stuck_since.into_iter().chain(it.stuck_since).min();
+        sum.absent_since = sum.absent_since.into_iter().chain(it.absent_since).min();
         sum.expires_in = first(sum.expires_in, it.expires_in);
         sum.has_expired |= it.has_expired;
     }
@@ -151,44 +229,48 @@ pub fn merged(backlogs: impl IntoIterator<Item = Backlog>) -> Vec<Backlog> {
 
 /// Returns one warning for each kind of trouble, about the first backlog that has it.
 pub fn warnings(backlogs: &[Backlog]) -> Vec<Cause> {
-    let warning = |(standing, found): (Standing, crate::messages::Finding)| {
-        let mut all = backlogs.iter().filter(|it| it.standing() == standing);
-        let (it, more) = (all.next()?, all.count());
-        let hours = it.expires_in.unwrap_or_default().div_ceil(3600).max(1);
-        let more = (more > 0).then_some(&more as &dyn Display);
-        let (group, topic) = (("group", Some(&it.group as _)), ("topic", Some(&it.topic as _)));
-        // Clients choose the name, and an operator pastes the command into a shell.
-        let is_plain = it.group.chars().all(|sign| sign.is_ascii_alphanumeric() || "%_-".contains(sign));
-        let argument = ("argument", (is_plain && !it.group.starts_with('-')).then_some(&it.group as _));
-        Some(found.with_known(&[
-            group,
-            topic,
-            argument,
-            ("lag", Some(&it.lag)),
-            ("hours", Some(&hours)),
-            ("more", more),
-        ]))
+    let warning = |found: &Finding| {
+        let mut all = backlogs.iter().filter(|it| it.has(found));
+        Some(all.next()?.cause(found, all.count()))
     };
-    let kinds = [(Standing::Expiring, finding::UNREAD_EXPIRES), (Standing::Stuck, finding::CONSUMER_STUCK)];
-    kinds.into_iter().filter_map(warning).collect()
+    FINDINGS.iter().filter_map(warning).collect()
 }
 
-/// Since when the queues of one consumer group have stood at their offsets, while they had messages and consumers.
+/// What a broker says of one consumer group.
+#[derive(Debug, Clone, Default, PartialEq, Eq)]
+pub struct Reading {
+    pub queues: Vec<Progress>,
+    /// It has got messages in the last minute.
+    pub is_active: bool,
+    /// Its connections, if the broker was asked.
+    pub connections: Option<u64>,
+}
+
+/// Since when each queue of one consumer group has had unread messages at its offset, and whether the group had consumers.
 #[derive(Debug, Clone, Default)]
-pub struct Stillness(BTreeMap<(String, u32), (i64, Timestamp)>);
+pub struct Stillness(BTreeMap<(String, u32), (i64, bool, Timestamp)>);
 
 impl Stillness {
     /// Takes a look at the group. Returns a backlog for each topic, still without its age.
-    pub fn see(&mut self, group: &str, queues: &[Progress], consumers: Option<u64>, now: Timestamp) -> Vec<Backlog> {
+    pub fn see(&mut self, group: &str, reading: &Reading, thresholds: &Thresholds, now: Timestamp) -> Vec<Backlog> {
         let before = std::mem::take(&mut self.0);
-        let backlogs = queues.iter().map(|it| {
-            let key = (it.topic.clone(), it.queue);
-            let since = before.get(&key).filter(|(offset, _)| *offset == it.offset).map_or(now, |(_, since)| *since);
-            let waits = it.lag() > 0 && consumers.is_some_and(|count| count > 0);
-            self.0.extend(waits.then_some((key, (it.offset, since))));
-            let stuck_since = Some(since).filter(|since| waits && now.since(*since) >= STUCK_AFTER);
-            let (group, topic) = (group.into(), it.topic.as_str().into());
-            Backlog { group, topic, lag: it.lag(), consumers, stuck_since, ..Backlog::default() }
+        let key = |it: &Progress| (it.topic.clone(), it.queue);
+        let has_moved = |it: &Progress| before.get(&key(it)).is_some_and(|(offset, ..)| it.offset > *offset);
+        // Clients of a proxy, which all POP consumers over gRPC are, have no connection to the broker.
+        let reads = reading.is_active || reading.queues.iter().any(has_moved);
+        let consumers = reading.connections.filter(|count| *count > 0 || !reads);
+        let is_present = reads || consumers.is_some_and(|count| count > 0);
+        let backlogs = reading.queues.iter().map(|it| {
+            let same = before.get(&key(it)).filter(|(offset, was, _)| (*offset, *was) == (it.offset, is_present));
+            let since = (it.lag() > 0 && (is_present || consumers.is_some())).then(|| same.map_or(now, |it| it.2));
+            self.0.extend(since.map(|since| (key(it), (it.offset, is_present, since))));
+            let after = |limit: Duration| since.filter(|since| now.since(*since) >= limit);
+            Backlog {
+                consumers,
+                stuck_since: after(thresholds.stuck_after).filter(|_| is_present),
+                absent_since: thresholds.absent_after.and_then(after).filter(|_| !is_present),
+                ..Backlog::new(group, &it.topic, it.lag(), thresholds)
+            }
         });
         let mut backlogs = merged(backlogs);
         backlogs.retain(|it| it.lag > 0 || it.kind() == Kind::Messages);
@@ -197,67 +279,5 @@ impl Stillness {
 }
 
 #[cfg(test)]
-mod tests {
-    use super::*;
-
-    fn queue(queue: u32, offset: i64, end: i64) -> Progress {
-        Progress { topic: "Orders".to_owned(), queue, offset, end, read_until: None }
-    }
-
-    fn minute(count: u64) -> Timestamp {
-        Timestamp(count * 60_000)
-    }
-
-    #[test]
-    fn one_queue_that_stands_still_is_stuck_although_the_others_move() {
-        let mut stillness = Stillness::default();
-        let mut see = |at, first, second| {
-            stillness.see("G", &[queue(0, first, 9), queue(1, second, 9)], Some(1), minute(at)).remove(0)
-        };
-        assert_eq!(see(0, 2, 1).standing(), Standing::Behind);
-        assert_eq!(see(4, 2, 5).standing(), Standing::Behind);
-        let stuck = see(5, 2, 9);
-        assert_eq!((stuck.standing(), stuck.stuck_since, stuck.lag), (Standing::Stuck, Some(minute(0)), 7));
-        assert_eq!(see(6, 3, 9).standing(), Standing::Behind);
-        assert_eq!(see(60, 9, 9).standing(), Standing::UpToDate);
-    }
-
-    #[test]
-    fn time_without_messages_or_consumers_does_not_count_as_stuck() {
-        for (end, consumers, first) in [(2, 1, Standing::UpToDate), (9, 0, Standing::NoConsumer)] {
-            let mut stillness = Stillness::default();
-            assert_eq!(stillness.see("G", &[queue(0, 2, end)], Some(consumers), minute(0))[0].standing(), first);
-            assert_eq!(stillness.see("G", &[queue(0, 2, 9)], Some(1), minute(60))[0].standing(), Standing::Behind);
-        }
-    }
-
-    #[test]
-    fn unread_messages_expire_soon_in_the_last_quarter_of_their_retention() {
-        let aged = |hours: u64, has_expired| {
-            let mut it = Backlog { group: "G".into(), topic: "T".into(), lag: 3, has_expired, ..Backlog::default() };
-            it.date(minute(0), minute(hours * 60), Some(Duration::from_secs(72 * 3600)));
-            warnings(&[it]).into_iter().map(|cause| cause.what.to_string()).collect::<String>()
-        };
-        assert_eq!(aged(53, false), "");
-        assert!(aged(54, false).contains("in 18 h"), "{}", aged(54, false));
-        assert_eq!(aged(90, true), "", "an abandoned group warns once, not for ever");
-    }
-
-    #[test]
-    fn only_a_plain_name_goes_into_a_command() {
-        let fix = |group: &str| {
-            let stuck = Backlog { group: group.into(), lag: 1, stuck_since: Some(minute(0)), ..Backlog::default() };
-            warnings(&[stuck]).remove(0).fix
-        };
-        assert!(fix("Billing").contains("`rocketmq-agent consumers Billing`"));
-        assert!(fix("a|b").contains("`rocketmq-agent consumers`"));
-    }
-
-    #[test]
-    fn a_report_keeps_the_worst_backlogs_of_thousands() {
-        let many = (0..5000).map(|lag| Backlog { group: format!("G{lag}").into(), lag, ..Backlog::default() });
-        let stuck = Backlog { lag: 1, stuck_since: Some(minute(0)), ..Backlog::default() };
-        let kept = worst(many.chain([stuck.clone()]).collect());
-        assert_eq!((kept.len(), &kept[0], kept[1].lag), (REPORTED, &stuck, 4999));
-    }
-}
+#[allow(clippy::unwrap_used)]
+mod tests;

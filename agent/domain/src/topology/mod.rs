@@ -38,7 +38,7 @@ pub use layers::{Dirs, JvmSettings, Layers};
 pub use mode::Mode;
 pub use read::{read, read_taken, read_with};
 pub use services::{EXPORTER_GRPC, Jar, ServicePorts};
-pub use topics::{Declared, DeclaredGroup, DeclaredTopic};
+pub use topics::{Declared, DeclaredGroup, DeclaredTopic, Thresholds};
 pub(crate) use voters::CONFIG_HOSTS;
 
 use crate::{

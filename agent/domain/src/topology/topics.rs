@@ -1,16 +1,16 @@
-//! The rules for `[[topic]]`, `[[consumer_group]]` and `[[user]]`.
+//! The rules for `[[topic]]`, `[consumers]`, `[[consumer_group]]` and `[[user]]`.
 
 mod users;
 
 use crate::{
-    cluster_file::{At, ClusterFile, choices::MessageType, problem::Problems},
+    cluster_file::{At, ClusterFile, ThresholdsFile, choices::MessageType, problem::Problems},
     rocketmq::{
         topics::{NORMAL, Permission, is_group_of_users, is_of_users},
         users::DeclaredUser,
     },
     vocabulary::{ConsumerGroup, TopicName, Version},
 };
-use std::collections::BTreeSet;
+use std::{collections::BTreeSet, time::Duration};
 
 /// The default number of queues, as in `mqadmin updateTopic` (4.7.0-5.5.0).
 const QUEUES: u32 = 8;
@@ -35,6 +35,52 @@ pub struct DeclaredGroup {
     pub order: Option<bool>,
     pub permission: Option<Permission>,
     pub broadcast: Option<bool>,
+    pub thresholds: Thresholds,
+}
+
+/// When the agents report a consumer group. `None` is no limit.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub struct Thresholds {
+    /// Unread messages of one topic.
+    pub max_lag: Option<u64>,
+    /// The age of the oldest one.
+    pub max_age: Option<Duration>,
+    /// How long a queue may stand still while it has messages and consumers.
+    pub stuck_after: Duration,
+    /// How long it may have messages and no consumer.
+    pub absent_after: Option<Duration>,
+    pub max_dead_letters: Option<u64>,
+    /// The warning time before retention deletes an unread message; `None` for a quarter of the retention.
+    pub expires_within: Option<Duration>,
+    pub is_reported: bool,
+}
+
+impl Default for Thresholds {
+    fn default() -> Self {
+        Self {
+            max_lag: None,
+            max_age: None,
+            stuck_after: Duration::from_secs(300),
+            absent_after: None,
+            max_dead_letters: None,
+            expires_within: None,
+            is_reported: true,
+        }
+    }
+}
+
+impl Thresholds {
+    fn with(self, file: &ThresholdsFile) -> Self {
+        Self {
+            max_lag: file.max_lag.or(self.max_lag),
+            max_age: file.max_age.or(self.max_age),
+            stuck_after: file.stuck_after.unwrap_or(self.stuck_after),
+            absent_after: file.absent_after.or(self.absent_after),
+            max_dead_letters: file.max_dead_letters.or(self.max_dead_letters),
+            expires_within: file.expires_within.or(self.expires_within),
+            is_reported: file.report.unwrap_or(self.is_reported),
+        }
+    }
 }
 
 /// The topics, consumer groups and users of the file.
@@ -43,9 +89,16 @@ pub struct Declared {
     pub topics: Vec<DeclaredTopic>,
     pub groups: Vec<DeclaredGroup>,
     pub users: Vec<DeclaredUser>,
+    /// For consumer groups that the file does not name.
+    pub thresholds: Thresholds,
 }
 
 impl Declared {
+    pub fn thresholds_of(&self, group: &str) -> Thresholds {
+        self.groups.iter().find(|it| it.name.as_str() == group).map_or(self.thresholds, |it| it.thresholds)
+    }
+
+    /// Returns whether brokers need nothing of it.
     pub fn is_empty(&self) -> bool {
         self.topics.is_empty() && self.groups.is_empty() && self.users.is_empty()
     }
@@ -75,6 +128,7 @@ pub(super) fn read_declared(file: &ClusterFile, version: Option<Version>, proble
             order: value(&it.order),
         })
     });
+    let thresholds = Thresholds::default().with(&file.consumers);
     let groups = file.consumer_groups.iter().filter_map(|it| {
         Some(DeclaredGroup {
             name: it.name.as_ref()?.value.clone(),
@@ -82,10 +136,11 @@ pub(super) fn read_declared(file: &ClusterFile, version: Option<Version>, proble
             order: value(&it.order),
             permission: value(&it.permission),
             broadcast: value(&it.broadcast),
+            thresholds: thresholds.with(&it.thresholds),
         })
     });
     let (topics, groups) = (topics.collect(), groups.collect());
-    Declared { topics, groups, users: users::read_users(file, version, problems) }
+    Declared { topics, groups, users: users::read_users(file, version, problems), thresholds }
 }
 
 fn value<T: Copy>(of: &Option<At<T>>) -> Option<T> {

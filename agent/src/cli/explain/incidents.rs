@@ -6,14 +6,19 @@ mod scene;
 use super::{everything, in_short};
 use crate::{cli::status::table, host::clock};
 use rocketmq_agent_domain::{
+    admission::finding as admission,
     explain::{
         self,
         brief::{Brief, Briefed},
         causes::causes,
         notice::{Format, NotifiedState, notice},
     },
-    health::{access::Serves, cluster::ClusterReport, service::Service, verdict::Verdict},
+    health::{
+        access::Serves, cluster::ClusterReport, consumers::Backlog, finding, report::State, service::Service,
+        verdict::Verdict,
+    },
     language::{Language, in_both},
+    observed::ended::finding::{ENDED_UNSEEN, HEAP_EXHAUSTED},
     vocabulary::Timestamp,
 };
 use scene::Scene;
@@ -33,6 +38,13 @@ fn incidents() -> Vec<(&'static str, Scene)> {
         ("crash-loop", Scene { crashing: Some(("vm1", "broker-a")), ..well() }),
         ("stuck-consumer", Scene { has_stuck_consumer: true, ..well() }),
         ("stopped-agent", Scene { without_agent: Some("vm1"), ..well() }),
+        ("blocked-replication", Scene { is_ha_blocked: true, ..well() }),
+        ("lost-host-and-tail", Scene { refused: Some(admission::WAITS_FOR_SLAVE_STRICTLY), ..lost() }),
+        ("lost-host-and-store", Scene { refused: Some(admission::STORE_EMPTIED), ..lost() }),
+        ("lost-host-during-trial", Scene { is_on_trial: true, ..lost() }),
+        ("lost-host-during-restart", Scene { has_restarted: true, ..lost() }),
+        ("diverged", Scene { refused: Some(admission::DIVERGED), ..well() }),
+        ("old-master", Scene { refused: Some(admission::SECOND_MASTER), without_agent: Some("vm1"), ..well() }),
     ]
 }
 
@@ -167,4 +179,42 @@ fn a_promotion_is_advised_only_as_the_command_would_accept_it() {
 fn a_healthy_cluster_has_a_brief_of_one_line() {
     let lines = Brief::of(&report(Scene::default())).lines(clock::now());
     assert_eq!(lines, ["Service: clients can send to and read from every group; a new message gets 2 copies"]);
+}
+
+#[test]
+fn an_end_is_the_cause_only_of_the_start_that_follows_it_at_once() {
+    let cause = |ended: rocketmq_agent_domain::messages::Finding, seconds: u64| {
+        let mut report = report(Scene { crashing: Some(("vm1", "broker-a")), ..Scene::default() });
+        let host = report.hosts[0].report.as_mut().unwrap();
+        let it = &mut host.instances[1];
+        (it.state, it.pid, it.started_at) = (State::Starting, Some(7), Some(Timestamp(host.at.0 - seconds * 1000)));
+        (it.reasons, it.warnings) = (vec![finding::STARTING.with(&[])], vec![ended.with(&[]).of_previous_process()]);
+        assert_eq!(causes(&report).len(), 1, "{}", in_short(&report));
+        Brief::of(&report).id.unwrap()
+    };
+    assert_eq!(cause(HEAP_EXHAUSTED, 5), HEAP_EXHAUSTED.id);
+    assert_eq!(cause(HEAP_EXHAUSTED, 300), finding::STARTING.id);
+    assert_eq!(cause(ENDED_UNSEEN, 5), finding::STARTING.id);
+}
+
+#[test]
+fn a_limit_holds_for_all_brokers_together_and_each_consumer_group_is_news() {
+    let with = |groups: u64, lag| {
+        let mut report = report(Scene::default());
+        let backlog = |n| Backlog { group: format!("G{n}").into(), lag, max_lag: Some(10), ..Backlog::default() };
+        for host in report.hosts.iter_mut().filter_map(|view| view.report.as_mut()) {
+            host.instances[1].backlogs = (1..=groups).map(backlog).collect();
+        }
+        report
+    };
+    assert_eq!(explain::cluster(&with(1, 5)), []);
+    let text = notified(&with(1, 6), Language::English);
+    assert!(text.contains("is serving, but") && text.contains("G1 has not read 12 messages"), "{text}");
+    let said = notice(&with(2, 7), &NotifiedState::now(&with(1, 6)), Format::Json, Language::English).unwrap();
+    assert!(said["text"].as_str().unwrap().contains("- consumer group G2 has not read 14"), "{said}");
+    assert_eq!((said["new"].as_array().unwrap().len(), said["over"].as_array().unwrap().len()), (1, 0));
+    let many = with(50, 6);
+    for text in [in_short(&many), table::cluster(&many, Default::default())] {
+        assert!(text.lines().count() < 24, "{text}");
+    }
 }

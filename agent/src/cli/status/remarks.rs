@@ -8,6 +8,7 @@ use crate::{
     host::clock,
 };
 use rocketmq_agent_domain::{
+    explain::backlogs,
     health::{
         cluster::ClusterReport,
         report::{blocked_in_words, in_words},
@@ -15,6 +16,9 @@ use rocketmq_agent_domain::{
     },
     vocabulary::Line,
 };
+
+/// The most problems of consumer groups that are listed.
+const CONSUMERS: usize = 5;
 
 /// Returns them, one line each.
 pub(super) fn remarks(report: &ClusterReport) -> Vec<String> {
@@ -39,7 +43,8 @@ pub(super) fn remarks(report: &ClusterReport) -> Vec<String> {
         for instance in &own.instances {
             let name = &instance.instance;
             lines.extend(instance.reasons.iter().map(|cause| format!("! {host} {name}: {}", in_words(cause))));
-            lines.extend(instance.warnings.iter().map(|cause| format!("- {host} {name}: {}", in_words(cause))));
+            let warnings = instance.warnings.iter().filter(|cause| backlogs::group_of(cause).is_none());
+            lines.extend(warnings.map(|cause| format!("- {host} {name}: {}", in_words(cause))));
             match &instance.rollout {
                 Some(turn) => lines.push(format!("- {host} {name}: {}", in_turn(turn))),
                 None if instance.restart_pending => {
@@ -57,6 +62,14 @@ pub(super) fn remarks(report: &ClusterReport) -> Vec<String> {
             );
             lines.push(format!("- {host} {name}: {left}"));
         }
+    }
+    let consumers = backlogs::points(report);
+    lines.extend(consumers.iter().take(CONSUMERS).map(|point| format!("- {}", in_words(&point.cause))));
+    if let more @ 1.. = consumers.len().saturating_sub(CONSUMERS) {
+        let all = "`rocketmq-agent consumers`";
+        lines.push(
+            text!("- more problems of consumers: {more}; see {all}", "- 消费者另有 {more} 个问题，见 {all}").into(),
+        );
     }
     lines.extend(report.operations().into_iter().map(|it| format!("- {}", operation::in_a_line(it))));
     lines.extend(config(report));

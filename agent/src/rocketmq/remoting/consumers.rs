@@ -1,13 +1,18 @@
 //! Requests to brokers about consumer groups: how far they have read, and who is connected.
 
 use super::{Broker, Malformation, RemotingError, Request, RequestCode, ResponseCode};
-use rocketmq_agent_domain::{health::consumers::Progress, vocabulary::Timestamp};
+use rocketmq_agent_domain::{
+    health::consumers::{Progress, Reading},
+    vocabulary::Timestamp,
+};
 use serde::{
     Deserialize,
     de::{DeserializeOwned, Error, IgnoredAny},
 };
 
 const TABLE: &[u8] = b"\"offsetTable\"";
+/// The messages a second that the group has got in the last minute.
+const RATE: &[u8] = b"\"consumeTps\":";
 
 #[derive(Deserialize)]
 #[serde(rename_all = "camelCase")]
@@ -31,10 +36,12 @@ impl Broker {
     ///
     /// # Errors
     /// Those of [`super::Client::call`], and [`RemotingError::Malformed`].
-    pub async fn progress(&self, group: &str) -> Result<Vec<Progress>, RemotingError> {
+    pub async fn progress(&self, group: &str) -> Result<Reading, RemotingError> {
         let code = RequestCode::GetConsumeStats;
         let answer = self.endpoint.call(Request::new(code).field("consumerGroup", group)).await?;
-        progress(&answer.body).map_err(|error| self.endpoint.malformed(code, Malformation::Json(error)))
+        let queues =
+            progress(&answer.body).map_err(|error| self.endpoint.malformed(code, Malformation::Json(error)))?;
+        Ok(Reading { queues, is_active: is_active(&answer.body), connections: None })
     }
 
     /// Returns the number of a consumer group's connections (code 203).
@@ -57,8 +64,7 @@ impl Broker {
 
 /// Reads `ConsumeStats`. The keys of its table are objects, so the body is not JSON; each key and each value is.
 fn progress(body: &[u8]) -> serde_json::Result<Vec<Progress>> {
-    let at = body.windows(TABLE.len()).position(|it| it == TABLE).ok_or_else(|| Error::missing_field("offsetTable"))?;
-    let mut rest = &body[at + TABLE.len()..];
+    let mut rest = after(body, TABLE).ok_or_else(|| Error::missing_field("offsetTable"))?;
     expect(&mut rest, b':')?;
     expect(&mut rest, b'{')?;
     let mut all = Vec::new();
@@ -73,6 +79,14 @@ fn progress(body: &[u8]) -> serde_json::Result<Vec<Progress>> {
         all.push(Progress { topic, queue: queue_id, offset, end, read_until });
     }
     Ok(all)
+}
+
+fn is_active(body: &[u8]) -> bool {
+    after(body, RATE).is_some_and(|mut rest| value::<f64>(&mut rest).is_ok_and(|rate| rate > 0.0))
+}
+
+fn after<'b>(body: &'b [u8], key: &[u8]) -> Option<&'b [u8]> {
+    Some(&body[body.windows(key.len()).position(|it| it == key)? + key.len()..])
 }
 
 fn expect(rest: &mut &[u8], sign: u8) -> serde_json::Result<()> {
@@ -101,6 +115,12 @@ mod tests {
         let first = Progress { topic: "T".to_owned(), queue: 1, offset: 10, end: 20, read_until: Some(Timestamp(7)) };
         assert_eq!((all.len(), &all[0], all[1].read_until), (2, &first, None));
         assert_eq!(progress(br#"{"offsetTable":{}}"#).unwrap(), []);
+    }
+
+    #[test]
+    fn a_group_is_active_while_it_gets_messages() {
+        let found = ["0.0", "0.016", "1.2E-4"].map(|rate| is_active(BODY.replace("0.0", rate).as_bytes()));
+        assert_eq!(found, [false, true, true]);
     }
 
     #[test]

@@ -96,7 +96,61 @@ pub(super) const CONSUMER_GROUP: &[Key] = &[
     ),
     key("permission", Kind::Text, "`read` for a new group", "`read`, or `none` to stop its consumers."),
     key("broadcast", Kind::Flag, "`true` for a new group", "Its consumers may use the broadcast mode."),
+    Key { default: OF_ALL, ..MAX_LAG },
+    Key { default: OF_ALL, ..MAX_AGE },
+    Key { default: OF_ALL, ..STUCK_AFTER },
+    Key { default: OF_ALL, ..ABSENT_AFTER },
+    Key { default: OF_ALL, ..MAX_DEAD_LETTERS },
+    Key { default: OF_ALL, ..EXPIRES_WITHIN },
+    Key { default: OF_ALL, ..REPORT },
 ];
+
+pub(super) const CONSUMERS: &[Key] =
+    &[MAX_LAG, MAX_AGE, STUCK_AFTER, ABSENT_AFTER, MAX_DEAD_LETTERS, EXPIRES_WITHIN, REPORT];
+
+const OF_ALL: &str = "as in `[consumers]`";
+const MAX_LAG: Key = key(
+    "max_lag",
+    Kind::Integer,
+    "no limit",
+    "The most unread messages of a consumer group in one topic, on all brokers together. More are `consumer-behind`.",
+);
+const MAX_AGE: Key = key(
+    "max_age",
+    Kind::Text,
+    "no limit",
+    "How long a message may stay unread, such as `10m`. Longer is `consumer-behind`.",
+);
+const STUCK_AFTER: Key = key(
+    "stuck_after",
+    Kind::Text,
+    "`5m`",
+    "How long a queue with messages may stand still while its group has consumers; at least `1m`. Longer is `consumer-stuck`.",
+);
+const ABSENT_AFTER: Key = key(
+    "absent_after",
+    Kind::Text,
+    "no limit",
+    "How long a group with unread messages may have no consumer; at least `1m`. Longer is `consumer-absent`.",
+);
+const MAX_DEAD_LETTERS: Key = key(
+    "max_dead_letters",
+    Kind::Integer,
+    "no limit",
+    "The most dead letters of a group, on all brokers together. More are `dead-letters`; `0` reports the first one.",
+);
+const EXPIRES_WITHIN: Key = key(
+    "expires_within",
+    Kind::Text,
+    "a quarter of `fileReservedTime`",
+    "How long before retention may delete an unread message it becomes `unread-expires`, such as `12h`.",
+);
+const REPORT: Key = key(
+    "report",
+    Kind::Flag,
+    "`true`",
+    "With `false`, a group causes no finding and no notification. `rocketmq-agent consumers` still lists it.",
+);
 
 pub(super) const ACL: &[Key] = &[
     key(

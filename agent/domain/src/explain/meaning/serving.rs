@@ -28,8 +28,16 @@ meanings! {
         "A broker runs with a value that cluster.toml does not set." => "broker 运行所用的某个值 cluster.toml 没有设置。",
         "The agent keeps the value, but other hosts may have another one." => "agent 不改动它。别的主机可能是另一个值。",
         "If the value is intended, set it in [broker.config]." => "如果这是有意的，写进 [broker.config]。";
+    "consumer-absent":
+        "A consumer group has had unread messages and no consumer for longer than absent_after." => "消费组有未读消息却没有消费者，时间已超过 absent_after。",
+        "Its messages wait, and retention deletes them in the end. The broker is healthy." => "它的消息在等待，最终会因过期被删除。broker 本身正常。",
+        "Start its consumers. If the group runs only now and then, give it a longer absent_after in [[consumer_group]]." => "启动它的消费者。如果这个消费组只是偶尔运行，在 [[consumer_group]] 中给它更长的 absent_after。";
+    "consumer-behind":
+        "A consumer group has more unread messages than max_lag, or an older one than max_age." => "消费组的未读消息多于 max_lag，或未读时间超过 max_age。",
+        "Its messages are processed late. The broker is healthy." => "它的消息处理得晚了。broker 本身正常。",
+        "Start, add or speed up its consumers. More consumers than queues do not help, except with POP." => "启动或增加消费者，或加快消费。消费者多于队列数没有帮助，POP 除外。";
     "consumer-stuck":
-        "A consumer group is connected, but its offset in a queue with messages has not moved for five minutes." => "消费组在线，但它在某个有消息的队列上的消费进度已有五分钟没有变化。",
+        "A consumer group is connected, but its offset in a queue with messages has not moved for stuck_after, five minutes by default." => "消费组在线，但它在某个有消息的队列上的消费进度在 stuck_after（默认五分钟）内没有变化。",
         "The messages of that queue are not processed. The broker is healthy." => "这个队列的消息得不到处理。broker 本身正常。",
         "Look for a message on which the consumer hangs or fails again and again, and check that all its instances subscribe alike." => "查找让消费者卡住或反复失败的消息，并确认它的所有实例订阅一致。";
     "controller-unreachable":
@@ -40,6 +48,10 @@ meanings! {
         "The master's host hears no majority of the config hosts while the master does without a slave, or an elected master reaches nobody." => "主节点不等从节点就确认发送，而它的主机联系不到多数配置主机；或者选举出的主节点联系不到任何成员。",
         "The other side may give the group another master, so this one refuses sends. Its messages can be read." => "另一侧可能为这个组换一个主节点，所以它拒绝发送。它的消息仍可读取。",
         "Restore the network, start the other agents, or bring the slave back. The fence then ends by itself." => "恢复网络、启动其他 agent，或让从节点回来。之后它会自动恢复接收。";
+    "dead-letters":
+        "A consumer group has more dead letters than max_dead_letters." => "消费组的死信多于 max_dead_letters。",
+        "These messages failed all their retries. RocketMQ does not deliver them again, and retention deletes them." => "这些消息的所有重试都失败了。RocketMQ 不再投递它们，过期后会删除。",
+        "Mend the consumer, then read the topic %DLQ%GROUP. They count until retention or `mqadmin deleteTopic` removes them." => "修好消费者，然后读取主题 %DLQ%GROUP。在过期或被 `mqadmin deleteTopic` 删除之前，它们一直计入。";
     "disk-fills":
         "At its present growth, the disk of the store will soon be 90 % full." => "按最近的速度，存储所在的磁盘很快会用到 90%。",
         "From 85 % on RocketMQ deletes messages before they expire. At 90 % it accepts no more." => "超过 85% 时 RocketMQ 会提前删除未过期的消息，到 90% 就不再接收。",
@@ -285,7 +297,7 @@ meanings! {
         "Its health is unknown, and slaves with that credential get no topics and offsets from their master." => "无法知道它是否正常；用这个凭据的从节点也拿不到主节点的 topic 和消费位点。",
         "Compare [acl] and the key file of this host with those of the other hosts. docs/operate/secure.md explains how to change a key." => "把 [acl] 和这台主机的密钥文件与其他主机的比较；怎样更换密钥见 docs/operate/secure.md。";
     "unread-expires":
-        "Messages that a consumer group has not read are in the last quarter of their retention time." => "消费组未读的消息已进入保留时间的最后四分之一。",
+        "Messages that a consumer group has not read are near the end of their retention time: within expires_within, by default its last quarter." => "消费组未读的消息已接近保留时间的末尾：在 expires_within 之内，默认是最后四分之一。",
         "RocketMQ deletes messages by age, read or not. The group then skips them." => "RocketMQ 按时间删除消息，不管是否已读；之后这个消费组会跳过它们。",
         "Start its consumers, or raise fileReservedTime in [broker.config]. If the group is no longer used, delete it." => "启动它的消费者，或在 [broker.config] 中增大 fileReservedTime。如果这个消费组已不再使用，请删除它。";
     "unverified":

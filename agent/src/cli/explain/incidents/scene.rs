@@ -15,16 +15,20 @@ use rocketmq_agent_domain::{
         sighting::{Presence, Sighted, Sighting},
     },
     language::Text,
+    messages::Finding,
     observed::{ended::finding::HEAP_EXHAUSTED, process::ProcessState},
     placement::{Placement, drained::Drained, place},
     topology::{self, Topology},
-    vocabulary::{Fact, HostName, Role, Size, Timestamp},
+    vocabulary::{Cause, Fact, HostName, Role, Size, Timestamp},
 };
 use serde_json::json;
 use std::collections::BTreeMap;
 
 /// Every scene began 1h2m ago, so its ages read the same for a minute.
 const AGE: u64 = 3_720_000;
+
+/// The master on the host that reports.
+const MASTER: (&str, &str) = ("vm2", "broker-b");
 
 /// What is wrong. Hosts are `vm1`, `vm2` …; the report is that of `vm2`.
 #[derive(Debug, Clone, Default)]
@@ -43,6 +47,14 @@ pub struct Scene {
     /// The host and name of a broker that ends again and again.
     pub crashing: Option<(&'static str, &'static str)>,
     pub has_stuck_consumer: bool,
+    /// A firewall drops the replication of broker-b.
+    pub is_ha_blocked: bool,
+    /// Why the master on vm2, broker-b, may not start.
+    pub refused: Option<Finding>,
+    /// That master has just restarted in its turn.
+    pub has_restarted: bool,
+    /// The last change waits for its confirmation.
+    pub is_on_trial: bool,
 }
 
 struct World<'s> {
@@ -77,8 +89,22 @@ impl Scene {
     }
 
     fn hears(&self, from: &str, to: &str, group: &str) -> bool {
-        self.reaches(from, to) && self.crashing != Some((to, group))
+        let is_refused = self.refused.is_some() && (to, group) == MASTER;
+        self.reaches(from, to) && self.crashing != Some((to, group)) && !is_refused
     }
+}
+
+fn refusal(found: Finding) -> Cause {
+    found.with(&[
+        ("host", &"vm1"),
+        ("instance", &MASTER.1),
+        ("why", &text!("no answer within 2s", "2s 内没有回答")),
+        ("seconds", &60),
+        ("address", &"10.0.0.1:11911"),
+        ("offset", &900),
+        ("master", &1000),
+        ("slave", &1200),
+    ])
 }
 
 fn unanswered<T>(address: impl std::fmt::Display) -> Fact<T> {
@@ -117,13 +143,18 @@ impl World<'_> {
         }))
         .unwrap();
         report.instances = instances;
+        if self.scene.is_on_trial {
+            (report.config.generation, report.config.standing) = (Some(8), text!("votes", "参与投票").into());
+            report.config.confirm_until = Some(Timestamp(now.0 + AGE + 30_000));
+        }
         health::advice::name_all(&mut report);
         health::service::date(&mut report, None);
         HostReport { at: now, ..report }
     }
 
     fn instance(&self, desired: &Desired, instance: &Instance) -> InstanceReport {
-        let process = match self.scene.crashing == Some((desired.host.as_str(), instance.launch.instance.as_str())) {
+        let place = (desired.host.as_str(), instance.launch.instance.as_str());
+        let process = match self.scene.crashing == Some(place) {
             true => {
                 let cause = Some(HEAP_EXHAUSTED.with(&[("line", &"java.lang.OutOfMemoryError: Java heap space")]));
                 let (backing_off, quarantined) = (true, true);
@@ -138,13 +169,15 @@ impl World<'_> {
             }
             false => ProcessState::Running { pid: 7, started_at: self.began, fingerprint: String::new() },
         };
+        let refused = self.scene.refused.filter(|_| place == MASTER);
+        let process = refused.map_or(process, |found| ProcessState::held(None, refusal(found)));
         let facts = match instance.broker {
             Some(_) => ServiceFacts::Broker(Box::new(self.facts(desired, instance))),
             None => ServiceFacts::Namesrv(Fact::Known([].into()), None),
         };
         let mut report = health::judge_instance(instance, &Fact::Known(process), Some(&facts));
-        if desired.drained.is_some() && report.role == Role::Master {
-            let shown = Shown { fences: [Fence::HostDrain].into(), ..Shown::default() };
+        if let Some(fence) = self.fence(desired, instance) {
+            let shown = Shown { fences: [fence].into(), ..Shown::default() };
             fence::tell(instance, &shown, || finding::PROMOTED_ALONE.with(&[]), &mut report);
         }
         health::drained::judge(
@@ -156,22 +189,28 @@ impl World<'_> {
         );
         report.in_sync_at = (report.role == Role::Slave).then_some(self.began);
         if self.scene.has_stuck_consumer && report.role == Role::Master {
-            let (group, topic, stuck_since) = ("Billing".into(), "Orders".into(), Some(self.began));
-            let stuck = Backlog {
-                group,
-                topic,
-                lag: 4200,
-                lag_seconds: Some(AGE / 1000),
-                consumers: Some(2),
-                stuck_since,
-                ..Backlog::default()
-            };
-            let behind =
-                Backlog { group: "Shipping".into(), lag: 12, lag_seconds: Some(1), stuck_since: None, ..stuck.clone() };
-            report.backlogs = vec![stuck, behind];
+            report.backlogs = self.backlogs();
             report.warnings.extend(consumers::warnings(&report.backlogs));
         }
         InstanceReport { state_since: Some(self.began), ..report }
+    }
+
+    fn backlogs(&self) -> Vec<Backlog> {
+        let backlog = |group, lag, seconds| Backlog {
+            lag_seconds: Some(seconds),
+            consumers: Some(2),
+            ..Backlog::new(group, "Orders", lag, &self.topology.declared.thresholds_of(group))
+        };
+        vec![
+            Backlog { stuck_since: Some(self.began), ..backlog("Billing", 4200, AGE / 1000) },
+            backlog("Shipping", 12, 1),
+        ]
+    }
+
+    fn fence(&self, desired: &Desired, instance: &Instance) -> Option<Fence> {
+        let has_restarted = self.scene.has_restarted && desired.host.as_str() == MASTER.0;
+        let fence = desired.drained.as_ref().map(|_| Fence::HostDrain).or(has_restarted.then_some(Fence::Restart));
+        fence.filter(|_| instance.launch.role == Role::Master)
     }
 
     fn facts(&self, desired: &Desired, instance: &Instance) -> BrokerFacts {
@@ -179,9 +218,10 @@ impl World<'_> {
         let pairs = expected.partners.iter().map(|it| {
             let hears = scene.hears(host, it.host.as_str(), expected.group.as_str());
             let ends = Fact::Known(PartnerFacts { min_offset: Some(0), max_offset: 1000 });
+            let copies = hears && !(scene.is_ha_blocked && expected.group.as_str() == MASTER.1);
             PairFacts {
                 partner: if hears { ends } else { unanswered(it.address) },
-                ha_connection: Fact::Known(if hears { HaConnection::Standing } else { HaConnection::Missing }),
+                ha_connection: Fact::Known(if copies { HaConnection::Standing } else { HaConnection::Missing }),
                 ha_reconnects: 0,
                 behind_for: None,
                 unauthorized: None,
@@ -208,7 +248,7 @@ impl World<'_> {
             pairs: pairs.collect(),
             members: None,
             unauthorized: None,
-            permission: Some(if is_master && desired.drained.is_some() { 4 } else { 6 }),
+            permission: Some(if self.fence(desired, instance).is_some() { 4 } else { 6 }),
             missing_topics: [].into(),
             unreached: Vec::new(),
             lost_address: None,
