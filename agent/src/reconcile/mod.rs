@@ -3,6 +3,7 @@
 
 mod adopted;
 mod apply;
+mod ends;
 mod goal;
 mod hangs;
 mod install;
@@ -34,7 +35,7 @@ use rocketmq_agent_domain::{
     desired::Desired,
     health::{
         self, recovery,
-        report::{HostReport, InstanceReport, OperationReport, State},
+        report::{HostReport, OperationReport, State},
     },
     observed::{Observed, process::ProcessState},
     plan::{self, Blocked, Plan, Step, plan},
@@ -301,7 +302,7 @@ impl<S: Supervisor> Reconciler<S> {
                 rollout::excuse_pending_restart(&mut report);
                 let time = (clock::now(), clock::in_words);
                 health::drained::judge(goal.desired.drained.as_ref(), instance, facts, time, &mut report);
-                remember_end(&mut self.ends, name, process, &mut report);
+                ends::remember(&mut self.ends, name, process, &mut report);
                 let since = self.since.get(name).filter(|(state, _)| *state == report.state);
                 let since = since.map_or_else(clock::now, |(_, at)| *at);
                 self.since.insert(name.clone(), (report.state, since));
@@ -341,28 +342,6 @@ impl<S: Supervisor> Reconciler<S> {
             operations: self.channels.operations.borrow_and_update().clone(),
         };
         (report, hung)
-    }
-}
-
-/// Keeps the cause of the last end while an instance starts again. An instance that fails repeatedly runs for a moment
-/// in between, and people must still see the cause.
-fn remember_end(
-    ends: &mut BTreeMap<InstanceName, Cause>,
-    name: &InstanceName,
-    process: &Fact<ProcessState>,
-    report: &mut InstanceReport,
-) {
-    match process {
-        Fact::Known(ProcessState::Stopped { cause: Some(cause), failures: 1.., .. }) => {
-            ends.insert(name.clone(), cause.clone());
-        }
-        _ if report.is_ready() => {
-            ends.remove(name);
-        }
-        _ => {}
-    }
-    if let Some(cause) = ends.get(name).filter(|_| report.state == State::Starting) {
-        report.warnings.push(cause.of_previous_process());
     }
 }
 

@@ -108,16 +108,18 @@ pub struct Permit {
 const SHOWN: Duration = Duration::from_secs(24 * 3600);
 
 impl Permit {
-    /// Returns a warning if the operator should still know about it at `now`.
+    /// Returns a warning if the operator should still know about it at `now`. What lasts longer has its own warning: an
+    /// open timeline, a member that is away, a set-aside file.
     pub fn warning(&self, now: Timestamp) -> Option<Cause> {
         let host: &dyn Display = &self.partner;
         match &self.grounds {
+            _ if now.since(self.at) > SHOWN => None,
             Grounds::Alone => Some(finding::STARTED_ALONE.with(&[("host", host), ("seconds", &SILENCE.as_secs())])),
             Grounds::LossAccepted => Some(finding::LOSS_ACCEPTED.with(&[("host", host)])),
-            Grounds::Repaired { from, bytes } if now.since(self.at) <= SHOWN => {
+            Grounds::Repaired { from, bytes } => {
                 Some(finding::TAIL_REPAIRED.with(&[("host", host), ("size", &Size(*bytes)), ("offset", from)]))
             }
-            Grounds::Resynced { folder } if now.since(self.at) <= SHOWN => {
+            Grounds::Resynced { folder } => {
                 Some(finding::STORE_SET_ASIDE.with(&[("host", host), ("folder", &folder.display())]))
             }
             Grounds::Rejoined(SetAside { from, bytes, messages, file }) => Some(finding::TAIL_SET_ASIDE.with(&[
@@ -314,13 +316,20 @@ mod tests {
     }
 
     #[test]
-    fn what_was_done_before_a_start_is_shown_for_a_day_and_a_start_alone_for_good() {
+    fn what_was_done_before_a_start_is_shown_for_a_day() {
         let permit = |grounds| Permit { at: Timestamp(1_000), partner: "vm2".parse().unwrap(), grounds };
         let id = |permit: &Permit, now| permit.warning(now).map(|cause| cause.id.to_string());
         let repaired = permit(Grounds::Repaired { from: 70, bytes: 18_637 });
         assert_eq!(id(&repaired, Timestamp(2_000)).as_deref(), Some("tail-repaired"));
         assert_eq!(id(&repaired, Timestamp(1_001) + SHOWN), None);
-        assert_eq!(id(&permit(Grounds::Alone), Timestamp(u64::MAX)).as_deref(), Some("started-alone"));
+        let cut = Grounds::Rejoined(SetAside { from: 70, bytes: 9, messages: 1, file: "/f".into() });
+        for (grounds, shown) in
+            [(Grounds::Alone, "started-alone"), (Grounds::LossAccepted, "loss-accepted"), (cut, "tail-set-aside")]
+        {
+            let permit = permit(grounds);
+            assert_eq!(id(&permit, Timestamp(1_000) + SHOWN).as_deref(), Some(shown));
+            assert_eq!(id(&permit, Timestamp(1_001) + SHOWN), None);
+        }
         assert_eq!(id(&permit(Grounds::Compared), Timestamp(2_000)), None);
         let text = serde_json::to_string(&repaired).unwrap();
         assert_eq!(serde_json::from_str::<Permit>(&text).unwrap(), repaired);
