@@ -6,18 +6,19 @@ import time
 import lab
 
 SECONDS = 60
+RARELY = 600  # The agent reads long lists of topics once in this time.
 FIRST = os.environ.get("BESIDE", lab.ROOT / "target/bench/8194ca7/rocketmq-agent")
 TOPICS, GROUPS = 5000, 2000
 HEAPS = '[namesrv]\nheap = "96M"\n[broker]\nheap = "192M"'
 
 
-def idle(name, cluster):
+def idle(name, cluster, seconds=SECONDS):
     """Returns the CPU share, resident memory and anonymous memory of each agent."""
-    lab.say(f"idle, {name}: {SECONDS} s")
+    lab.say(f"idle, {name}: {seconds} s")
     pids = cluster.pids()
     before = lab.cpu(pids)
-    time.sleep(SECONDS)
-    return [figure / len(pids) for figure in (100 * (lab.cpu(pids) - before) / SECONDS, *lab.memory(pids))]
+    time.sleep(seconds)
+    return [figure / len(pids) for figure in (100 * (lab.cpu(pids) - before) / seconds, *lab.memory(pids))]
 
 
 def settle(cluster, agent):
@@ -42,4 +43,4 @@ with lab.Cluster("idle", "2m-2s-sync", 2, HEAPS) as cluster:
     for master in cluster.masters():
         lab.fill(master, TOPICS, GROUPS)
     time.sleep(90)  # Slaves copy them once a minute.
-    show(f"{TOPICS:,} topics, {GROUPS:,} groups", idle("many topics", cluster), first, 2)
+    show(f"{TOPICS:,} topics, {GROUPS:,} groups", idle("many topics", cluster, RARELY), first, 2)

@@ -17,6 +17,9 @@ use tokio::join;
 
 /// The pause between two checks, because the answers are whole lists.
 const EVERY: Duration = Duration::from_secs(60);
+/// While nothing is missing, long lists are read less often: each name adds this much to the pause, up to a limit.
+const PER_NAME: Duration = Duration::from_millis(100);
+const RARELY: Duration = Duration::from_secs(600);
 /// The time after which a copy is overdue. A slave copies once a minute, first a minute after its start.
 const COPIED_WITHIN: Duration = Duration::from_secs(150);
 
@@ -46,7 +49,8 @@ impl Copied {
         if looked.again <= now {
             looked.again = now + EVERY;
             // A broker that does not answer is reported elsewhere.
-            if let Ok(missing) = not_copied(client, expected).await {
+            if let Ok((missing, names)) = not_copied(client, expected).await {
+                looked.again = now + pause(names, missing.len());
                 looked.missing = since(&looked.missing, missing, now);
             }
         }
@@ -57,17 +61,24 @@ impl Copied {
     }
 }
 
+fn pause(names: usize, missing: usize) -> Duration {
+    let names = u32::try_from(names).unwrap_or(u32::MAX);
+    if missing > 0 { EVERY } else { PER_NAME.saturating_mul(names).clamp(EVERY, RARELY) }
+}
+
 fn since(before: &BTreeMap<String, Instant>, missing: BTreeSet<String>, now: Instant) -> BTreeMap<String, Instant> {
     missing.into_iter().map(|name| (name.clone(), before.get(&name).copied().unwrap_or(now))).collect()
 }
 
-async fn not_copied(client: &Client, expected: &ExpectedBroker) -> Result<BTreeSet<String>, RemotingError> {
-    let Some(master) = expected.master() else { return Ok(BTreeSet::new()) };
+/// Returns the names that the slave lacks, and how many its master has.
+async fn not_copied(client: &Client, expected: &ExpectedBroker) -> Result<(BTreeSet<String>, usize), RemotingError> {
+    let Some(master) = expected.master() else { return Ok((BTreeSet::new(), 0)) };
     let (own, master) = join!(
         known(client, expected.client_address.to_string(), expected),
         known(client, master.address.to_string(), expected)
     );
-    Ok(&master? - &own?)
+    let master = master?;
+    Ok((&master - &own?, master.len()))
 }
 
 /// Returns the topics and consumer groups that users created on a broker.
@@ -82,6 +93,13 @@ async fn known(client: &Client, address: String, expected: &ExpectedBroker) -> R
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn long_lists_are_read_less_often_unless_something_is_missing() {
+        let pauses =
+            [(0, 0), (600, 0), (2000, 0), (7000, 0), (7000, 1)].map(|(all, lacks)| pause(all, lacks).as_secs());
+        assert_eq!(pauses, [60, 60, 200, 600, 60]);
+    }
 
     #[test]
     fn what_is_missing_still_is_so_since_it_was_first_seen() {
