@@ -34,6 +34,9 @@ const GAP: Duration = Duration::from_secs(5);
 const LONGEST_BACKOFF: Duration = Duration::from_secs(300);
 /// So many failures in a row are a finding.
 const KEEPS_FAILING: u32 = 2;
+/// The value of that finding which names the targets that the next host should tell.
+const HANDED_ON: &str = "handed_on";
+const ALL: &str = "all";
 
 /// What each target was told, by its key.
 type Record = BTreeMap<String, NotifiedState>;
@@ -47,7 +50,7 @@ struct Attempts {
     /// Since when there is something to tell it.
     behind_since: Option<Instant>,
     /// The number of failures in a row, and the last one.
-    failed: Option<(u32, Text)>,
+    failed: Option<(u32, Failure)>,
     /// The masters in the last message that it accepted from this process.
     masters: Option<Masters>,
 }
@@ -99,9 +102,8 @@ impl Dispatcher {
         let since = self.seen.take().filter(|(seen, _)| *seen == state).map_or(now, |(_, since)| since);
         self.seen = Some((state.clone(), since));
         let masters: Masters = state.masters().map(|(group, host)| (group.to_owned(), host.to_owned())).collect();
-        let (lasts, sender) = (now.saturating_duration_since(since), sender(cluster));
-        let is_sender = sender.is_some_and(|it| it.host == cluster.seen_from);
-        let was_told = lasts >= TOLD_BY_SENDER && sender.is_some_and(|it| it.config.notify_failures.is_empty());
+        let (lasts, earlier) = (now.saturating_duration_since(since), earlier(cluster));
+        let was_told = lasts >= TOLD_BY_SENDER && earlier.iter().any(|it| it.config.notify_failures.is_empty());
         let mut before = std::mem::take(&mut self.attempts);
         for target in self.targets() {
             let (format, language) = (target.receiver.format(), target.receiver.language);
@@ -113,7 +115,7 @@ impl Dispatcher {
             // The first master of a group is no news.
             let told = known.cloned().unwrap_or_default().after(&state);
             let next = state.clone().after(&told);
-            if !is_sender && !each_host {
+            if !each_host && !earlier.iter().all(|host| hands_on(host, &target)) {
                 self.told.insert(target.key, if was_told { next } else { told });
                 continue;
             }
@@ -184,12 +186,12 @@ impl Dispatcher {
             }
             Err(failure) => {
                 let (count, last) = attempts.failed.take().unwrap_or_default();
-                if last != failure.why {
+                if last.why != failure.why {
                     warn!("{} of {} was not told: {}", target.name(), self.file.display(), failure.in_full());
                 }
                 let backoff = EVERY.saturating_mul(2_u32.saturating_pow(count)).min(LONGEST_BACKOFF);
                 attempts.not_before = now + backoff.max(failure.retry_after);
-                attempts.failed = Some((count.saturating_add(1), failure.why));
+                attempts.failed = Some((count.saturating_add(1), failure));
             }
         }
     }
@@ -203,14 +205,20 @@ impl Dispatcher {
     pub fn failures(&self) -> Vec<Cause> {
         let mut found = BTreeMap::new();
         for Attempts { target, failed, .. } in self.attempts.values() {
-            if let Some((failures, why)) = failed.as_ref().filter(|(count, _)| *count >= KEEPS_FAILING) {
-                let (name, file) = (target.name(), self.file.display());
+            if let Some((failures, last)) = failed.as_ref().filter(|(count, _)| *count >= KEEPS_FAILING) {
+                let (name, file, why) = (target.name(), self.file.display(), &last.why);
                 let cause =
                     NOTIFY_FAILS.with(&[("receiver", &name), ("failures", failures), ("why", why), ("file", &file)]);
-                found.insert(name, cause);
+                let cause = found.entry(name).or_insert(cause);
+                // A service that asks for a pause wants it of all hosts.
+                if last.retry_after.is_zero() {
+                    let tags = cause.values.entry(HANDED_ON.to_owned()).or_default();
+                    *tags = format!("{tags} {}", target.tag()).trim_start().into();
+                }
             }
         }
-        self.file_problem.iter().map(|why| NOTIFY_FILE.with(&[("why", why)])).chain(found.into_values()).collect()
+        let unusable = self.file_problem.iter().map(|why| NOTIFY_FILE.with(&[("why", why), (HANDED_ON, &ALL)]));
+        unusable.chain(found.into_values()).collect()
     }
 
     fn targets(&mut self) -> Vec<Target> {
@@ -236,8 +244,14 @@ impl Dispatcher {
     }
 }
 
-/// Returns the report of the host that sends.
-fn sender(cluster: &ClusterReport) -> Option<&HostReport> {
-    let answers = cluster.hosts.iter().filter(|view| view.unknown_since.is_none());
-    answers.filter_map(|view| view.report.as_ref()).find(|report| report.config.notifies)
+/// Returns the reports of the hosts whose turn to send comes before that of this one.
+fn earlier(cluster: &ClusterReport) -> Vec<&HostReport> {
+    let before = cluster.hosts.iter().take_while(|view| view.host != cluster.seen_from);
+    before.filter_map(|view| cluster.of_host(&view.host)).filter(|report| report.config.notifies).collect()
+}
+
+/// Returns whether a host says that it cannot tell a target.
+fn hands_on(host: &HostReport, target: &Target) -> bool {
+    let tags = host.config.notify_failures.iter().filter_map(|cause| cause.values.get(HANDED_ON));
+    tags.flat_map(|tags| tags.split(' ')).any(|tag| tag == ALL || tag == target.tag())
 }

@@ -1,5 +1,6 @@
 //! Tells webhooks, mail addresses and programs when the state of the cluster changes. Of the hosts that have a `notify.toml`,
 //! the first one whose agent answers sends. The others only remember what it told, so that any of them can continue.
+//! The next host also tells the receivers that the first one keeps failing to reach.
 
 mod dispatch;
 mod mail;

@@ -43,6 +43,11 @@ impl Target {
         each.collect()
     }
 
+    /// Returns its name for other hosts. It is too short to confirm a guess at a secret; two alike cost a second message.
+    pub fn tag(&self) -> &str {
+        self.key.get(..4).unwrap_or_default()
+    }
+
     /// Returns its name for people, without a secret.
     pub fn name(&self) -> Text {
         let what = match &self.receiver.way {

@@ -112,7 +112,7 @@ pub(super) fn signed(webhook: &Webhook, mut url: Url, mut body: Value, now: Time
     (url, body)
 }
 
-/// Returns the result that a chat gives in the body. These three refuse with status 200.
+/// Returns the result that a chat gives in the body. These three mostly refuse with status 200.
 fn code(format: Format, answer: &Value) -> Option<i64> {
     match format {
         Format::DingTalk | Format::WeCom => answer["errcode"].as_i64(),
@@ -132,9 +132,18 @@ fn meaning(format: Format, code: i64) -> (Text, Duration) {
             ),
             Duration::ZERO,
         ),
-        // Too many messages, perhaps of other senders.
-        (Format::DingTalk, 130_101 | 410_100) => (Text::default(), Duration::from_secs(600)),
-        (Format::WeCom, 45009) | (Format::Feishu, 11232) => (Text::default(), Duration::from_secs(60)),
+        (Format::DingTalk, 300_005 | 400_013 | 400_101 | 400_102 | 400_106)
+        | (Format::WeCom, 93000)
+        | (Format::Feishu, 19007) => (
+            text!(
+                ". Check that the robot is in its chat and enabled, and copy its address into `url` again",
+                "。请确认机器人仍在群里且已启用，并把它的地址重新复制到 `url`"
+            ),
+            Duration::ZERO,
+        ),
+        // Too many messages, perhaps of other senders. DingTalk then refuses all for ten minutes.
+        (Format::DingTalk, 90030 | 130_101 | 410_100) => (Text::default(), Duration::from_secs(600)),
+        (Format::WeCom, 45009) | (Format::Feishu, 9499 | 11232) => (Text::default(), Duration::from_secs(60)),
         _ => Default::default(),
     }
 }

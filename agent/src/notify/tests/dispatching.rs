@@ -149,6 +149,30 @@ async fn a_host_that_takes_over_tells_only_what_the_sender_may_not_have_told() {
 }
 
 #[tokio::test]
+async fn the_next_host_tells_only_the_receivers_that_the_first_cannot_reach() {
+    let (reached, limited) =
+        (web(|_, _| answer(200, &[], "")).await, web(|_, _| answer(429, &[("retry-after", "9")], "")).await);
+    // What a proxy answers to the first host, which has no route.
+    let cut = web(|_, body| answer(if body["seen_from"] == "vm1" { 502 } else { 200 }, &[], "")).await;
+    let receivers = [reached.port, limited.port, cut.port].map(|port| webhook(port, "json")).concat();
+    let (mut first, mut next) = (Host::new("vm1", &receivers), Host::new("vm2", &receivers));
+    let mut rounds = async |first: &mut Host, from: u64, to: u64| {
+        let mut seconds = Vec::new();
+        for second in (from..=to).step_by(15) {
+            first.at(second).await;
+            next.cluster.hosts[0].report.as_mut().unwrap().config.notify_failures = first.dispatcher.failures();
+            seconds.extend(next.rounds(second, second).await);
+        }
+        seconds
+    };
+    assert_eq!(rounds(&mut first, 15, 600).await, [45]);
+    let of_next = |got: Vec<serde_json::Value>| got.iter().filter(|body| body["seen_from"] == "vm2").count();
+    assert_eq!([reached.got(), limited.got(), cut.got()].map(of_next), [0, 0, 1]);
+    write(first.folder.path(), "[[webhook]]\nurl = s3cret\n");
+    assert_eq!(rounds(&mut first, 615, 615).await, [615, 615], "a host with a broken file hands all on");
+}
+
+#[tokio::test]
 async fn a_program_of_each_host_runs_there_after_a_start_and_when_masters_change() {
     let out = tempfile::NamedTempFile::new().unwrap();
     fs::set_permissions(out.path(), std::os::unix::fs::PermissionsExt::from_mode(0o666)).unwrap();

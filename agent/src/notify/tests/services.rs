@@ -29,6 +29,7 @@ async fn a_message_counts_as_sent_only_when_its_service_says_so() {
     for (format, status, body, refusal) in [
         ("dingtalk", 200, r#"{"errcode":0,"errmsg":"ok"}"#, None),
         ("dingtalk", 200, r#"{"errcode":310000,"errmsg":"sign not match"}"#, Some("sign not match. Check the robot's")),
+        ("dingtalk", 200, r#"{"errcode":400102,"errmsg":"机器人已停用"}"#, Some("in its chat and enabled")),
         ("dingtalk", 200, "<html>Please log in</html>", Some("not that of its format: <html>")),
         ("dingtalk", 502, r#"{"errcode":0}"#, Some("error 0")),
         ("wecom", 200, r#"{"errcode":0,"errmsg":"ok"}"#, None),
@@ -36,6 +37,7 @@ async fn a_message_counts_as_sent_only_when_its_service_says_so() {
         ("feishu", 200, r#"{"code":0,"data":{},"msg":"success"}"#, None),
         ("feishu", 200, r#"{"StatusCode":0,"StatusMessage":"success"}"#, None),
         ("feishu", 200, r#"{"code":19021,"msg":"sign match fail"}"#, Some("signing needs `secret`")),
+        ("feishu", 200, r#"{"StatusCode":0,"code":19007,"msg":"Bot Not Enabled"}"#, Some("in its chat and enabled")),
         ("feishu", 200, "", Some("not that of its format")),
         ("slack", 200, "ok", None),
         ("slack", 200, "<html>", Some("not that of its format")),
@@ -62,12 +64,32 @@ async fn a_service_that_limits_the_rate_gets_its_pause() {
         ("json", 429, "99999999999".to_owned(), "", 3600..=3600),
         ("json", 429, "soon".to_owned(), "", 0..=0),
         ("dingtalk", 200, String::new(), r#"{"errcode":130101,"errmsg":"send too fast"}"#, 600..=600),
+        ("dingtalk", 200, String::new(), r#"{"errcode":410100,"errmsg":"发送速度太快而限流"}"#, 600..=600),
+        ("dingtalk", 200, String::new(), r#"{"errcode":90030,"errmsg":"webhook over limit"}"#, 600..=600),
+        ("feishu", 400, String::new(), r#"{"code":9499,"msg":"too many request","data":{}}"#, 60..=60),
         ("wecom", 200, String::new(), r#"{"errcode":45009,"errmsg":"api freq out of limit"}"#, 60..=60),
         ("feishu", 200, String::new(), r#"{"code":11232,"msg":"frequency limited"}"#, 60..=60),
     ] {
         let server = web(move |_, _| answer(status, &[("retry-after", &header)], body)).await;
         let failure = post(server.port, format, LONG).await.unwrap_err();
         assert!(seconds.contains(&failure.retry_after.as_secs()), "{format} {body}: {failure:?}");
+    }
+}
+
+/// WeCom limits the text, Feishu the whole body; DingTalk's refusal names 20,000 bytes.
+#[tokio::test]
+async fn the_longest_message_is_within_the_limit_of_its_service() {
+    for (format, at, limit) in [("wecom", "/text/content", 2048), ("dingtalk", "", 20_000), ("feishu", "", 20_000)] {
+        let server = web(move |_, body| {
+            let part = body.pointer(at).unwrap();
+            let code = u8::from(part.as_str().map_or_else(|| part.to_string().len(), str::len) > limit);
+            answer(200, &[], &json!({ "errcode": code, "code": code }).to_string())
+        })
+        .await;
+        for sign in ["订", "\"", "<"] {
+            let to = receiver(&stand_ins::webhook(server.port, format));
+            assert_eq!(test_without_agent(&[to], &sign.repeat(30_000)).await[0].refusals.len(), 0, "{format} {sign}");
+        }
     }
 }
 
