@@ -107,7 +107,7 @@ meanings! {
     "log-gap":
         "The commit log lacks messages that RocketMQ acknowledged while its disk was full." => "commit log 缺少磁盘满时 RocketMQ 已确认的消息。",
         "The next start drops everything behind the gap, so the agent keeps the broker fenced: it accepts no sends." => "现在接收的消息会在缺口之后，下次启动时被丢弃：agent 继续不让它接收发送。",
-        "Free space, then run `rocketmq-agent restart INSTANCE`. The log then ends before the gap, and the broker accepts messages again." => "腾出空间，然后执行 `rocketmq-agent restart INSTANCE`：之后日志到缺口之前为止，它会重新接收消息。";
+        "Free space, then run `rocketmq-agent restart INSTANCE --now`. The log then ends before the gap, and the broker accepts messages again." => "腾出空间，然后执行 `rocketmq-agent restart INSTANCE --now`：之后日志到缺口之前为止，它会重新接收消息。";
     "master-unreachable":
         "The slave's master does not answer." => "从节点的主节点没有回答。",
         "The group receives no new messages. Consumers can still read from the slave if slaveReadEnable is on." => "这个组不再有新消息；slaveReadEnable 打开时，仍可从从节点读取它的消息。",
@@ -203,7 +203,7 @@ meanings! {
     "remoting-silent":
         "A proxy answers gRPC clients, but not those of the remoting protocol." => "proxy 回答 gRPC 客户端，但不回答 remoting 协议的客户端。",
         "Clients of the remoting protocol cannot use it." => "remoting 协议的客户端通过它什么也做不了。",
-        "Restart it: `rocketmq-agent restart INSTANCE`." => "重启它：`rocketmq-agent restart INSTANCE`。";
+        "Restart it: `rocketmq-agent restart INSTANCE --now`." => "重启它：`rocketmq-agent restart INSTANCE --now`。";
     "replication-gap":
         "The slave's log ends before the master's begins." => "从节点的日志在主节点的日志开始之前就结束了。",
         "The master has deleted the messages between, so the slave never catches up." => "中间的部分在主节点上已删除：从节点永远赶不上。",
