@@ -37,11 +37,14 @@ SCENES = [
     ("rollout", scenes.rollout, "", "1300,1200", False),
     ("operation", scenes.operation, "", "1300,1100", False),
     ("twenty", scenes.twenty, "", "1300,3000", False),
-    ("phone", scenes.recorded("lost-host-during-drain"), "", "500,1400", False),
-    ("phone-consumer", scenes.recorded("stuck-consumer"), "?lang=zh", "500,1400", False),
+    ("phone", scenes.recorded("lost-host-during-drain"), "phone", "500,1900", False),
+    ("phone-consumer", scenes.recorded("stuck-consumer"), "phone?lang=zh", "500,1900", False),
+    ("phone-partition", scenes.recorded("partition"), "phone", "500,1900", False),
     ("dark", scenes.recorded("lost-host-during-drain"), "", "1300,1000", True),
     ("chinese", scenes.rollout, "?lang=zh", "1300,1200", False),
 ]
+# Chromium makes no window narrower than 500 px, so a frame stands in for a phone.
+PHONE = '<body style="margin: 0"><iframe src="{}" style="border: 0; width: 360px; height: 100vh"></iframe>'
 IN_DOCS = ["page", "lost"]
 # Runs in the page: the second report has other numbers, and nothing may move. Then axe-core looks at everything.
 PROBE = """<script src="axe.js"></script><script>
@@ -92,6 +95,8 @@ class Agent(http.server.BaseHTTPRequestHandler):
         path = self.path.split("?")[0]
         if path == "/":
             return self.answer("text/html; charset=utf-8", PAGE + PROBE)
+        if path == "/phone":
+            return self.answer("text/html", PHONE.format(self.path.replace("phone", "", 1)))
         if path == "/axe.js":
             return self.answer("text/javascript", AXE.read_text())
         if path == "/v1/cluster":
