@@ -80,13 +80,18 @@ def ask(stream, code, fields=None, body=b""):
     return json.loads(rest[:header_length]), rest[header_length:]
 
 
+def create_topic(stream: socket.socket, name: str) -> None:
+    """Creates a topic with four queues (17)."""
+    fields = {"topic": name, "defaultTopic": "TBW102", "readQueueNums": "4", "writeQueueNums": "4",
+              "perm": "6", "topicFilterType": "SINGLE_TAG", "topicSysFlag": "0", "order": "false"}
+    assert ask(stream, 17, fields)[0]["code"] == 0
+
+
 def fill(broker, topics, groups):
-    """Creates topics (17) and consumer groups (200) on a master."""
+    """Creates topics and consumer groups (200) on a master."""
     with socket.create_connection(broker, timeout=60) as stream:
         for n in range(topics):
-            fields = {"topic": f"Topic{n}", "defaultTopic": "TBW102", "readQueueNums": "4", "writeQueueNums": "4",
-                      "perm": "6", "topicFilterType": "SINGLE_TAG", "topicSysFlag": "0", "order": "false"}
-            assert ask(stream, 17, fields)[0]["code"] == 0
+            create_topic(stream, f"Topic{n}")
         for n in range(groups):
             assert ask(stream, 200, {}, json.dumps({"groupName": f"Group{n}"}).encode())[0]["code"] == 0
 

@@ -3,20 +3,21 @@
 # target. It judges nothing: it fails only where it could not measure. `make bench` builds the agent first.
 #
 #   run.sh                  everything, about an hour
-#   run.sh idle http …      only these: idle pages http restart startup plan compare sync hosts
+#   run.sh idle http …      only these: idle consumers pages http restart startup plan compare sync hosts
 #
 # AGENT       the agent to measure (default target/release/rocketmq-agent)
 # BESIDE      the baseline of idle (default: 8194ca7, built from the history)
+# BENCH_SECONDS  the length of each measurement in consumers (default 120, at most 300)
 # BENCH_PORT  the first of 700 ports on loopback (default 25000)
 set -euo pipefail
 here=$(cd "$(dirname "$0")" && pwd)
 root=$(cd "$here/../.." && pwd)
-all=(idle pages http restart startup plan compare sync hosts)
+all=(idle consumers pages http restart startup plan compare sync hosts)
 fail() { echo "bench: $*" >&2; exit 1; }
 
 agent=${AGENT:-$root/target/release/rocketmq-agent}
 [ -x "$agent" ] || fail "$agent is missing: run 'make bench'"
-declare -A needs=([idle]="python3 java" [pages]="python3 java" [http]="python3 java nginx wrk" [restart]="python3" [startup]="python3 java" [plan]="python3" [compare]="python3" [sync]="python3 ss" [hosts]="systemd-nspawn debootstrap")
+declare -A needs=([idle]="python3 java" [consumers]="python3 java ss" [pages]="python3 java" [http]="python3 java nginx wrk" [restart]="python3" [startup]="python3 java" [plan]="python3" [compare]="python3" [sync]="python3 ss" [hosts]="systemd-nspawn debootstrap")
 [ $# -gt 0 ] || set -- "${all[@]}"
 for section; do
   [ -n "${needs[$section]+known}" ] || fail "there is no section $section; there are ${all[*]}"
@@ -26,6 +27,7 @@ for section; do
   [[ $section != idle || -n ${BESIDE:-} ]] || make -C "$root" --no-print-directory target/bench/8194ca7/rocketmq-agent >&2
   case $section in
     idle | pages | http | startup) "$root/tests/rocketmq/make-distribution.sh" 5.5.0 >&2 ;;
+    consumers) make -C "$root" --no-print-directory target/rocketmq/client-5.5.0/Workload.class >&2 ;;
     restart) (cd "$root" && cargo build --release --locked --quiet --example standin) ;;
     hosts) make -C "$root" --no-print-directory hosts-tools >&2 ;;
     plan | compare) (cd "$root" && cargo build --release --locked --quiet --example "$section") ;;
