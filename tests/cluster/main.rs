@@ -11,6 +11,7 @@ mod adoption;
 mod bad_change;
 mod by_hand;
 mod claims;
+mod consumers;
 mod demo;
 mod elections;
 mod face;
@@ -259,9 +260,10 @@ fn suites() -> Vec<Suite<Lab>> {
 fn main() -> ExitCode {
     let arguments: Vec<String> = std::env::args().skip(1).collect();
     let are_named = arguments.iter().any(|argument| !argument.starts_with('-'));
+    let more = || more::more().into_iter().chain(consumers::suites());
     let mut suites = match arguments.iter().any(|argument| argument == "--more") {
-        true => more::more(),
-        false if are_named => suites().into_iter().chain(more::more()).collect(),
+        true => more().collect(),
+        false if are_named => suites().into_iter().chain(more()).collect(),
         false => suites(),
     };
     suites.retain(|suite| !arguments.contains(&format!("--not={}", suite.name)));

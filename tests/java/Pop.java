@@ -1,0 +1,51 @@
+// A POP consumer of the official client, 5.x only. It runs from its source: java -cp 'lib/*' Pop.java ARGUMENTS
+//
+//   NAMESRVS MASTER TOPIC GROUP COUNT
+//       Switches the group to POP on the master, receives COUNT messages from the first offset, and acknowledges them.
+//
+// Exit status: 0 if they arrived within two minutes, and the broker handed them out by POP.
+
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.TimeUnit;
+import org.apache.rocketmq.client.consumer.DefaultMQPushConsumer;
+import org.apache.rocketmq.client.consumer.listener.ConsumeConcurrentlyStatus;
+import org.apache.rocketmq.client.consumer.listener.MessageListenerConcurrently;
+import org.apache.rocketmq.common.consumer.ConsumeFromWhere;
+import org.apache.rocketmq.common.message.MessageConst;
+import org.apache.rocketmq.common.message.MessageRequestMode;
+import org.apache.rocketmq.tools.admin.DefaultMQAdminExt;
+
+public final class Pop {
+    public static void main(String[] args) {
+        boolean arrived = false;
+        try {
+            arrived = receive(args[0], args[1], args[2], args[3], Integer.parseInt(args[4]));
+        } catch (Exception failed) {
+            failed.printStackTrace();
+        }
+        Runtime.getRuntime().halt(arrived ? 0 : 1);
+    }
+
+    private static boolean receive(String namesrvs, String master, String topic, String group, int count) throws Exception {
+        var admin = new DefaultMQAdminExt();
+        admin.setNamesrvAddr(namesrvs);
+        admin.start();
+        admin.setMessageRequestMode(master, topic, group, MessageRequestMode.POP, 8, 30_000);
+        var left = new CountDownLatch(count);
+        var consumer = new DefaultMQPushConsumer(group);
+        consumer.setNamesrvAddr(namesrvs);
+        consumer.setClientRebalance(false);
+        consumer.setConsumeFromWhere(ConsumeFromWhere.CONSUME_FROM_FIRST_OFFSET);
+        consumer.setAwaitTerminationMillisWhenShutdown(10_000);
+        consumer.subscribe(topic, "*");
+        consumer.registerMessageListener((MessageListenerConcurrently) (messages, context) -> {
+            messages.stream().filter(it -> it.getProperty(MessageConst.PROPERTY_POP_CK) != null).forEach(it -> left.countDown());
+            return ConsumeConcurrentlyStatus.CONSUME_SUCCESS;
+        });
+        consumer.start();
+        boolean arrived = left.await(120, TimeUnit.SECONDS);
+        consumer.shutdown();
+        System.out.println("missing=" + left.getCount());
+        return arrived;
+    }
+}
