@@ -21,6 +21,7 @@ mod faults;
 mod given_up;
 mod growth;
 mod in_sync;
+mod incident;
 mod joining;
 mod lab;
 mod ledger;
@@ -147,6 +148,7 @@ fn bench() -> Vec<Suite<Lab>> {
 /// Suites that take too long for `make test`.
 fn more() -> Vec<Suite<Lab>> {
     [
+        incident::suites,
         longer::stories,
         longer::repairs,
         old::suites,
