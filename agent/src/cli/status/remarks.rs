@@ -98,6 +98,14 @@ fn config(report: &ClusterReport) -> Option<String> {
     });
     // An upgrade decides its own trials.
     let tried = config.confirm_until.filter(|_| !config.is_upgrading).map(|until| {
+        let silent = report.silent().filter(|host| config.config_hosts.contains(*host)).count();
+        // Without a majority, `confirm` is refused.
+        if silent > 0 && 2 * silent >= config.config_hosts.len() {
+            return text!(
+                "on trial: it can be confirmed or reverted when more config hosts answer",
+                "在试用中：更多配置主机回答之后才能确认或撤回"
+            );
+        }
         let left = duration(until.since(clock::now()));
         text!(
             "reverted in {left} unless somebody runs `rocketmq-agent confirm`",
