@@ -211,7 +211,7 @@ meanings! {
     "replication-loops":
         "The slave reconnects to its master again and again." => "复制连接一次又一次地重新建立。",
         "The slave receives little or nothing." => "从节点得到很少，或者什么也得不到。",
-        "Read the slave's logs/rocketmqlogs/store.log: its disk is full, or its log does not match its master's." => "查看从节点的 logs/rocketmqlogs/store.log：它的磁盘满了，或者它的日志与主节点的对不上。";
+        "Read the slave's logs/rocketmqlogs/store.log: its disk is full, or its log does not match its master's. After its clock was set back, RocketMQ's slave sends no heartbeat until you restart it." => "查看从节点的 logs/rocketmqlogs/store.log：它的磁盘满了，或者它的日志与主节点的对不上。时钟被调回之后，RocketMQ 的从节点在重启之前不再发送心跳。";
     "replication-settling":
         "Replication has just connected." => "复制刚刚连接上。",
         "Sends that wait for the slave would time out for some seconds." => "等待从节点的发送会有几秒超时。",

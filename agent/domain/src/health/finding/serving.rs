@@ -220,9 +220,9 @@ findings! {
         "在它的磁盘上腾出空间；之后 agent 会让它重新接收消息，不用重启";
     LOG_GAP: "log-gap",
         "its commit log has a gap at offset {offset}, where RocketMQ acknowledged messages that it could not write to a full disk; the agent fences it, because the next start drops everything behind the gap",
-        "free space on its disk, then restart it: `rocketmq-agent restart INSTANCE`"
+        "free space on its disk, then restart it: `rocketmq-agent restart INSTANCE --now`"
         => "它的 commit log 在偏移 {offset} 处有缺口：磁盘满时 RocketMQ 确认了它写不下的消息；它不接收消息，因为下次启动会丢弃缺口之后的一切",
-        "在它的磁盘上腾出空间，然后重启它：`rocketmq-agent restart INSTANCE`";
+        "在它的磁盘上腾出空间，然后重启它：`rocketmq-agent restart INSTANCE --now`";
     DISK_DELETES: "disk-nearly-full",
         "its disk is {percent} % full; from 85 % on RocketMQ deletes messages before they expire",
         "free space on it, or lower fileReservedTime so that messages expire sooner"
@@ -272,9 +272,9 @@ findings! {
         => "不知道它是否在复制：{why}", "";
     REPLICATION_LOOPS: "replication-loops",
         "{who} reconnected for replication {count} times in the last three minutes",
-        "find the reason in the slave's rocketmqlogs/store.log: its disk, or a log that does not match its master's"
+        "a slave whose clock was set back needs `rocketmq-agent restart INSTANCE --now` on the slave's host. Other reasons are in its rocketmqlogs/store.log: its disk, or a log that does not match its master's"
         => "{who}在最近三分钟内为复制连接了 {count} 次",
-        "在从节点的 rocketmqlogs/store.log 中找原因：它的磁盘，或它的日志与主节点的对不上";
+        "时钟被调回过的从节点需要在它的主机上运行 `rocketmq-agent restart INSTANCE --now`。其他原因见它的 rocketmqlogs/store.log：它的磁盘，或它的日志与主节点的对不上";
     REPLICATION_GAP_OF_SLAVE: "replication-gap",
         "its log ends at offset {slave}, but its master's starts at {master}: the messages between no longer exist, so the slave never catches up",
         "run `rocketmq-agent resync {instance}` on the slave's host to copy all messages again"
