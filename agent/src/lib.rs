@@ -26,6 +26,8 @@ pub mod sync;
 
 pub mod peers;
 
+pub mod scrub;
+
 pub mod admission;
 
 pub mod probe;

@@ -252,9 +252,8 @@ pub fn a_slave_whose_disk_changed_a_message_gives_back_what_its_master_lost(lab:
         lab.vm(host).boot();
         let repaired = lab.until_reason(host, group, "tail-repaired");
         println!("  {repaired}");
-        // After a broker's start, its host compares the last 8 MiB of the log.
-        lab.until_reason(host, group, "diverged");
-        change(&recent);
+        // After a broker's start, its host compares the last 8 MiB of the log, and has the slave's copy scrubbed.
+        lab.until_reason(other, group, "log-repaired");
         lab.until_ready();
         all_logs_agree(lab);
     }

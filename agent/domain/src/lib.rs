@@ -39,6 +39,8 @@ pub mod admission;
 
 pub mod resend;
 
+pub mod scrub;
+
 pub mod rollout;
 
 pub mod operations;

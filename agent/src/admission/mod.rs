@@ -7,6 +7,7 @@
 
 mod broker_log;
 mod channel;
+mod damage;
 mod fork;
 mod memory;
 mod rejoin;
@@ -73,6 +74,9 @@ struct Written {
     /// on such a store has to be compared again.
     #[serde(default)]
     commit_log: Option<PathBuf>,
+    /// The length of its files by then. It shows that the only file was cut.
+    #[serde(default)]
+    file_size: Option<u64>,
 }
 
 impl Admission {
@@ -161,7 +165,11 @@ impl Admission {
     pub fn grant(&self, launch: &Launch, partner: &HostName, grounds: Grounds) -> Result<(), FileError> {
         let instance = &launch.instance;
         let permit = Permit { at: clock::now(), partner: partner.clone(), grounds };
-        let written = Written { permit, boot: self.boot.clone(), commit_log: self.log_of(launch) };
+        let commit_log = self.log_of(launch);
+        let size =
+            |log: &Path| unprivileged::run(self.account, || Files::open(log).ok()).ok()?.map(|it| it.file_size());
+        let file_size = commit_log.as_deref().and_then(size);
+        let written = Written { permit, boot: self.boot.clone(), commit_log, file_size };
         self.write(&self.path(instance, PERMIT), &written)?;
         let _ = fs::remove_file(self.path(instance, PENDING));
         self.keep_store(instance);
@@ -335,6 +343,10 @@ fn read<T: DeserializeOwned>(path: &Path) -> Option<T> {
 impl Gate for Admission {
     fn admits(&self, launch: &Launch) -> bool {
         launch.partners.is_empty() || self.permit(&launch.instance).is_some()
+    }
+
+    fn review(&self, instance: &InstanceName) {
+        Admission::review(self, instance);
     }
 
     fn is_seeking(&self, instance: &InstanceName) -> bool {

@@ -7,9 +7,9 @@ use super::{
     seeker::{Attempt, Seeker, Tries},
 };
 use crate::{
-    host::{clock, untrusted},
+    host::clock,
     store::{
-        commit_log::{Comparison, Filled, PIECE, Pair, Side, compare, fill},
+        commit_log::{self, Comparison, Filled, PIECE, Pair, Side, compare, fill},
         mark, master_tables,
     },
     sync::{PairError, RemoteLog},
@@ -19,12 +19,7 @@ use rocketmq_agent_domain::{
     rocketmq::commit_log::{Extent, TailState},
     vocabulary::{Role, Size},
 };
-use rustix::fs::OFlags;
-use std::{
-    io,
-    path::Path,
-    time::{Duration, Instant},
-};
+use std::time::{Duration, Instant};
 
 /// The most that a repair takes back, in bytes. A 5.5.0 broker builds its queues only over the last 10 GiB of a log
 /// that was not closed (`conf::broker`). Older messages would be there, but nobody could read them.
@@ -254,16 +249,8 @@ pub(super) fn diverged(seeker: &Seeker<'_>, tails: TailState, own: &Extent, othe
 /// (`DefaultMessageStore.isTempFileExist`, 4.5-5.5.0). Call it before the first byte is written. If the repair is
 /// killed, the next attempt may find both logs equal, and no sign that they were not.
 pub(super) async fn leave_open(seeker: &Seeker<'_>) -> Result<(), PairError> {
-    let abort = seeker.store.root.join("abort");
-    let made = seeker.log.with(move |_| {
-        make(&abort).map_err(|source| crate::store::commit_log::LogError::Write { path: abort, source })
-    });
-    Ok(made.await?)
-}
-
-/// Creates the file. If the broker put a link or a FIFO there, this neither follows it nor blocks.
-fn make(path: &Path) -> io::Result<()> {
-    untrusted::open_or_make(path, OFlags::WRONLY, 0o640)?.sync_all()
+    let store = seeker.store.root.clone();
+    Ok(seeker.log.with(move |_| commit_log::leave_open(&store)).await?)
 }
 
 /// Reports the progress of a repair now and then.
@@ -304,6 +291,7 @@ mod tests {
     fn a_link_or_a_fifo_in_the_place_of_abort_is_an_error_at_once() {
         let dir = tempfile::tempdir().unwrap();
         let [abort, target] = ["abort", "target"].map(|name| dir.path().join(name));
+        let make = |_| commit_log::leave_open(dir.path());
         make(&abort).unwrap();
         make(&abort).unwrap();
         fs::remove_file(&abort).unwrap();

@@ -13,14 +13,14 @@ use crate::{
     host::{clock, machine},
     store::{
         branches,
-        commit_log::{LocalLog, Pair, Side, fork},
+        commit_log::{Comparison, LocalLog, Pair, Side, compare, fork},
         mark, rewind,
     },
     supervise,
     sync::{LinkError, PairError, RemoteLog},
 };
 use rocketmq_agent_domain::{
-    admission::{self, Grounds, Pending},
+    admission::{self, Grounds, Lengths, Pending, enough},
     desired::{Instance, launch::StoreIdentity},
     health::report::InstanceReport,
     language::Text,
@@ -29,12 +29,16 @@ use rocketmq_agent_domain::{
     rocketmq::commit_log::Extent,
     vocabulary::{InstanceName, Role, Size},
 };
-use std::time::Duration;
+use std::time::{Duration, Instant};
 use tokio::time::sleep;
 use tracing::{info, warn};
 
 /// The pause between two attempts.
 const PAUSE: Duration = Duration::from_secs(1);
+/// The further pause while a log stays damaged: each attempt reads its last files.
+const DAMAGED: Duration = Duration::from_secs(4);
+/// The pause before the file with a difference is scrubbed again.
+const SCRUB_AGAIN: Duration = Duration::from_secs(60);
 
 impl Admission {
     /// Seeks a permit, however long that takes.
@@ -88,7 +92,16 @@ impl Admission {
             return Ok(false);
         }
         // The lock keeps anything else from starting on the store meanwhile.
-        let Some(_lock) = supervise::lock(launch)? else { return Ok(false) };
+        let Some(lock) = supervise::lock(launch)? else { return Ok(false) };
+        if !tries.is_checked {
+            if let Some(pending) = self.heal(&inventory, instance).await? {
+                self.tell(name, tries, pending);
+                drop(lock);
+                sleep(DAMAGED).await;
+                return Ok(false);
+            }
+            tries.is_checked = true;
+        }
         if let Some(pending) = self.ask_all(&inventory, (instance, store), missed, tries).await? {
             self.tell(name, tries, pending);
             return Ok(false);
@@ -221,13 +234,39 @@ impl Admission {
         };
         tries.silent = None;
         match self.compare(seeker, log, own.clone(), &other, tries).await {
-            Ok(outcome) => Ok(outcome),
+            Ok(outcome) => {
+                if matches!(outcome, Attempt::Waits(_)) {
+                    self.scrub_difference(seeker, log, (&own, &other), tries).await;
+                }
+                Ok(outcome)
+            }
             Err(PairError::Other(error)) => self.silence(seeker, channel, &own, &error.in_words(), tries).await,
             Err(error) => {
                 let why = format!("{:#}", anyhow::Error::from(error));
                 let cause = admission::finding::NOT_COMPARED.with(&[("host", &seeker.partner), ("why", &why)]);
                 Ok(Attempt::Waits(Pending { cause, end: Some(own.end), lacks: false }))
             }
+        }
+    }
+
+    /// Scrubs the place at which a waiting member differs from the other one. Damage in one copy looks like a
+    /// divergence, and the next attempt finds it repaired.
+    async fn scrub_difference(
+        &self,
+        seeker: &Seeker<'_>,
+        log: &RemoteLog,
+        ends: (&Extent, &Extent),
+        tries: &mut Tries,
+    ) {
+        if tries.scrubbed.is_some_and(|at| at.elapsed() < SCRUB_AGAIN) {
+            return;
+        }
+        let Lengths::Compare(range) = seeker.member().lengths(ends.0, ends.1) else { return };
+        let side = if seeker.launch.role == Role::Slave { Side::Slave } else { Side::Master };
+        let pair = Pair { local: &seeker.log, side, remote: log };
+        if let Ok(Comparison::Differs(tails)) = compare(&pair, range, enough(Role::Master)).await {
+            let is_repaired = self.scrub_at(seeker.instance, seeker.partner, tails.at()).await;
+            tries.scrubbed = (!is_repaired).then(Instant::now);
         }
     }
 

@@ -35,6 +35,10 @@ pub(super) struct Tries {
     pub timeline: u64,
     /// The hosts share a secret or certificates, so their agents can compare logs.
     pub has_channel: bool,
+    /// The last files of its log were found whole, or repaired.
+    pub is_checked: bool,
+    /// When the place of a difference was last scrubbed in vain.
+    pub scrubbed: Option<Instant>,
     /// It has its place on this host.
     pub is_seated: bool,
     /// The cause that was reported last.

@@ -14,11 +14,18 @@ use rocketmq_agent_domain::{
     language::Text,
     vocabulary::{InstanceName, LocalName, NameError, chain},
 };
-use std::{path::Path, process::ExitCode, str::FromStr, time::Duration};
+use std::{
+    path::Path,
+    process::ExitCode,
+    str::FromStr,
+    time::{Duration, Instant},
+};
 use tokio::time::sleep;
 
 /// The pause between two looks at a small file.
 const PAUSE: Duration = Duration::from_millis(100);
+/// How long `admit` may take to find the damage that `await-permit` has found.
+const REVIEW: Duration = Duration::from_secs(120);
 
 #[derive(Debug, clap::Args)]
 pub(super) struct Admit {
@@ -59,7 +66,9 @@ impl Admit {
         log::init();
         let settings = working_settings(config, last_good)?;
         show_token(&settings);
-        Admission::of_host(&settings).seek_permit(&self.member.instance).await;
+        let (admission, name) = (Admission::of_host(&settings), &self.member.instance);
+        admission.review_if_stopped(name);
+        admission.seek_permit(name).await;
         Ok(exit_code::code(exit_code::OK))
     }
 }
@@ -86,7 +95,15 @@ impl AwaitPermit {
     pub(super) async fn run(self, settings: Settings) -> anyhow::Result<ExitCode> {
         let admission = Admission::of_host(&settings);
         let mut shown = Text::default();
-        while admission.permit(&self.instance).is_none() {
+        let (began, doubted) = (Instant::now(), admission.permit_under_review(&self.instance));
+        while let permit = admission.permit(&self.instance).map(|permit| permit.at)
+            && (permit.is_none() || permit == doubted)
+        {
+            // The next start of the unit runs `admit` again.
+            anyhow::ensure!(
+                permit.is_none() || began.elapsed() < REVIEW,
+                "its commit log is damaged, and was not repaired"
+            );
             let pending = admission.pending(&self.instance);
             let waits = || text!("waiting for permission to start", "等待准许启动");
             let text = pending.map_or_else(waits, |pending| pending.cause.what.into());

@@ -138,8 +138,19 @@ fn describe(out: &mut impl Write, path: &Path, cluster: &Cluster) -> io::Result<
             writeln!(out, "  {line}")?;
         }
     }
+    if topology.mode.is_raft() {
+        writeln!(out, "  {DLEDGER_LOSES}")?;
+    }
     Ok(())
 }
+
+/// `DLedgerCommitLog` never reads `flushDiskType`, and DLedger flushes in the background (4.9.4).
+const DLEDGER_LOSES: Text = Text::fixed(
+    "a power loss can lose acknowledged messages: DLedger never waits for a disk, even with SYNC_FLUSH. To keep them, \
+     use mode \"2m-2s-sync\", or \"controller\" on RocketMQ 5 (docs/concepts/modes.md)",
+    "断电可能丢失已确认的消息：DLedger 从不等待磁盘，即使设置了 SYNC_FLUSH。要保住它们，请使用 \"2m-2s-sync\" 模式，\
+     或在 RocketMQ 5 上使用 \"controller\" 模式（见 docs/concepts/modes.md）",
+);
 
 /// Describes what a power loss costs with these keys of the brokers; `None` if every send waits for the disk.
 fn flush_in_words(configs: &[BTreeMap<String, String>]) -> Option<Text> {

@@ -9,7 +9,7 @@ pub const OK: u8 = 0;
 pub const FAILED: u8 = 1;
 /// The command line is wrong. clap uses this status too.
 pub const USAGE: u8 = 2;
-/// Something would change (`plan`, `--dry-run`), or messages are left (`unread`, `messages --resend`).
+/// Something would change (`plan`, `--dry-run`), or messages or damage are left (`unread`, `messages --resend`, `scrub`).
 pub const CHANGES_PENDING: u8 = 3;
 /// The configuration is wrong (`EX_CONFIG` of sysexits.h): starting again will not help.
 pub const BAD_CONFIGURATION: u8 = 78;

@@ -53,6 +53,7 @@ mod restore;
 mod resync;
 mod running;
 mod schema;
+mod scrub;
 mod secret;
 mod smoke;
 mod status;
@@ -159,6 +160,8 @@ enum Command {
     Start(orders::Start),
     #[command(about = help!("Make a slave of this host copy all messages from its master again", "让这台主机的从节点从主节点重新复制所有消息"))]
     Resync(resync::Resync),
+    #[command(about = help!("Check this host's commit logs, and repair them from other members; exit status 3 if damage is left", "检查这台主机的 commit log，并从其他成员修复；仍有损坏时退出状态为 3"))]
+    Scrub(scrub::Scrub),
     #[command(about = help!("Send a test message to everybody in notify.toml", "向 notify.toml 中的所有接收者发送测试消息"))]
     Notify(notify::Notify),
     #[command(about = help!("Keep a change that was applied with --confirm-within", "保留用 --confirm-within 应用的变更"))]
@@ -318,6 +321,7 @@ fn dispatch(arguments: Arguments) -> anyhow::Result<ExitCode> {
         Command::Stop(stop) => runtime.block_on(stop.run(settings)),
         Command::Start(start) => runtime.block_on(start.run(settings)),
         Command::Resync(resync) => runtime.block_on(resync.run(settings)),
+        Command::Scrub(scrub) => runtime.block_on(scrub.run(settings)),
         Command::Notify(notify) => runtime.block_on(notify.run(settings)),
         Command::Confirm(confirm) => runtime.block_on(confirm.run(settings)),
         Command::Pause(pause) => runtime.block_on(pause.run(settings)),

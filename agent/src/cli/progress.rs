@@ -36,6 +36,17 @@ impl Bar {
         Self::new(Self::BYTES)
     }
 
+    /// Returns a bar for bytes that are read.
+    pub fn of_bytes() -> Self {
+        Self::new(Self::BYTES)
+    }
+
+    pub fn reach(&self, done: u64, total: u64, what: impl Display) {
+        self.0.set_length(total);
+        self.0.set_position(done);
+        self.0.set_message(safe(&what.to_string()));
+    }
+
     pub fn show(&self, progress: &Progress) {
         if let Progress::Downloading { done, total: Some(total) } | Progress::Verifying { done, total } = progress {
             self.0.set_length(*total);

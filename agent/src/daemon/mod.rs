@@ -44,7 +44,7 @@ use crate::{
     probe::{self, agreement},
     reconcile::{Channels, Goal, Hangs, Installer, Journal, Reconciler},
     rocketmq::distribution,
-    rollout,
+    rollout, scrub,
     store::{copies, elected, master_tables},
     supervise::{self, Backend, Supervisor, systemd},
     sync::{Cuts, Joins, RemoteReports},
@@ -188,6 +188,7 @@ impl Daemon {
         let (services, rounds, has_master) =
             probe::spawn(followers.desired.subscribe(), pids.subscribe(), changed.clone());
         let book = synced.as_ref().map(|synced| Arc::clone(&synced.handle.book));
+        scrub::spawn(followers.desired.subscribe(), report.subscribe(), book.clone(), (account, Arc::clone(&cuts)));
         let agreement =
             agreement::spawn(followers.desired.subscribe(), services.clone(), rounds.clone(), book, account);
         let (state_dir, aim) = (settings.state_dir.clone(), followers.rollout.subscribe());

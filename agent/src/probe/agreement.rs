@@ -143,6 +143,10 @@ impl Task {
                 known.failing = compared.is_err().then(|| known.failing.unwrap_or_else(Instant::now));
                 match compared {
                     Ok(tails) => {
+                        // The copy on the other host may be the damaged one, and its agent may be past that place.
+                        if let Some(tails) = tails {
+                            let _ = known.log.suspect(tails.at()).await;
+                        }
                         record(launch, member, tails.and_then(|tails| differs(member, tails, facts, pair)));
                         None
                     }

@@ -7,7 +7,7 @@ use crate::{
     admission::Admission,
     host::clock,
     probe::agreement,
-    store::{branches, divergence, lost_tables, mark, rewind},
+    store::{branches, divergence, lost_tables, mark, rewind, scrub},
     supervise::Supervisor,
 };
 use rocketmq_agent_domain::{
@@ -42,9 +42,11 @@ pub(super) fn tell(
     }
     let name = &report.instance;
     report.warnings.extend(instance.warnings.iter().cloned());
+    report.warnings.extend(scrub::warnings(&instance.launch));
     if report.pid.is_none() {
         if let Some(pending) = admission.pending(name).filter(|_| report.state == State::Stopped) {
             report.max_offset = pending.end;
+            report.warnings.retain(|cause| cause.id != pending.cause.id);
             report.reasons = vec![pending.cause];
         }
         return;
@@ -75,8 +77,10 @@ impl<S: Supervisor> Reconciler<S> {
                 warn!(instance = %name, "{name}: {:#}", anyhow::Error::from(error));
                 continue;
             }
-            let why =
-                at.map_or("it has another branch than its master", |_| "its log ends in what is no whole message");
+            let why = at.map_or(
+                "it has another branch than its master, or its open file is cut",
+                |_| "its log ends in what is no whole message",
+            );
             self.stop_for_comparison(observed, &name, why, None).await;
         }
         for instance in &report.instances {

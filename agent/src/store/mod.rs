@@ -17,6 +17,7 @@ pub mod notes;
 pub mod offsets;
 pub mod recovery;
 pub mod rewind;
+pub mod scrub;
 pub mod set_aside;
 pub mod state;
 mod timers;

@@ -1,11 +1,12 @@
-//! Prepares a store that was not closed cleanly for the broker's own recovery.
+//! Prepares a store for the broker's own recovery.
 
 use super::{
     checkpoint,
-    commit_log::{Files, LogError},
+    commit_log::{Bounds, Files, LogError},
     timers,
 };
 use crate::host::{accounts::Account, files, unprivileged, untrusted};
+use rocketmq_agent_domain::scrub::{Kind, lost};
 use rustix::fs::{FlockOperation, OFlags, fcntl_lock};
 use std::{io, path::Path};
 
@@ -24,13 +25,26 @@ pub fn prepare(store: &Path, commit_log: &Path, owner: Option<Account>) {
 fn prepare_files(store: &Path, commit_log: &Path) -> Result<usize, LogError> {
     let names = files::entries(store).map_err(|error| LogError::read(store, io::Error::other(error)))?;
     let has = |prefix: &str| names.iter().any(|name| name.starts_with(prefix));
-    if !names.iter().any(|name| name == "abort") {
+    // A member of an elected group fetches again what its recovery drops.
+    let is_elected = has("dledger-") || has("epochFileCheckpoint");
+    let mut flaws = if is_elected { Vec::new() } else { Files::open(commit_log)?.flaws_at_start(Bounds::default())? };
+    flaws.retain(|(flaw, is_torn)| !is_torn && flaw.damage.kind == Kind::Broken);
+    let is_unclean = names.iter().any(|name| name == "abort");
+    if !is_unclean && flaws.is_empty() {
         return Ok(0);
     }
     // A broker that somebody started by hand has this lock, and not the instance's.
     let lock = untrusted::open_or_make(&store.join("lock"), OFlags::WRONLY, 0o640);
     let lock = lock.and_then(|lock| Ok(fcntl_lock(&lock, FlockOperation::NonBlockingLockExclusive).map(|()| lock)?));
     let _lock = lock.map_err(|source| LogError::Write { path: store.join("lock"), source })?;
+    // No copy has repaired this damage, and the recovery would drop every message behind it.
+    for (flaw, _) in &flaws {
+        Files::open(commit_log)?.give_up(store, flaw, Bounds::default())?;
+        tracing::warn!("{}: {}", store.display(), lost(&(flaw.damage.from..flaw.damage.to), 0).what);
+    }
+    if !is_unclean {
+        return Ok(0);
+    }
     checkpoint::advance(store).map_err(|source| LogError::Write { path: store.join("checkpoint"), source })?;
     // With `timerWheelSnapshotFlush` the broker recovers from a snapshot.
     if has("timerwheel.") {

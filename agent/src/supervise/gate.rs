@@ -8,6 +8,9 @@ pub trait Gate: Debug + Send + Sync {
     /// Whether the instance may start now.
     fn admits(&self, launch: &Launch) -> bool;
 
+    /// Withdraws the permit of a stopped instance whose commit log is damaged. It reads files, and may take seconds.
+    fn review(&self, instance: &InstanceName);
+
     /// Whether the gate is currently trying to obtain a permit for the instance.
     fn is_seeking(&self, instance: &InstanceName) -> bool;
 

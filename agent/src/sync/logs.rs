@@ -10,8 +10,12 @@
 //! | `POST /log/GROUP/cut?at=…` | restarts the slave, which cuts off an incomplete message that begins there |
 //! | `POST /log/GROUP/rejoin` | restarts the slave, which is compared first |
 //! | `POST /log/GROUP/rewind?at=…` | moves the master's consumers back to a fork |
+//! | `POST /log/GROUP/suspect?at=…` | has the agent scrub the file with that offset |
 
-use super::{LinkError, client::Link};
+mod remote;
+
+pub use remote::{PairError, RemoteLog};
+
 use crate::{
     host::{accounts::Account, clock, web::Refusal},
     rocketmq::{
@@ -20,27 +24,25 @@ use crate::{
     },
     store::{
         branches,
-        commit_log::{Hash, LocalLog, Log, LogError, PIECE, Source},
+        commit_log::{LocalLog, Log, LogError, PIECE, Source},
         delivered::Delivered,
-        mark, rewind,
+        mark, rewind, scrub,
     },
     supervise::has_open_store,
 };
 use axum::http::StatusCode;
 use bytes::Bytes;
-use hyper::Method;
 use rocketmq_agent_domain::{
     admission::rewind::Rewind,
     desired::{Desired, ExpectedBroker, Instance, launch::StoreFormat},
     language::Text,
     placement::timeline::FIRST,
     rocketmq::commit_log::{Extent, WINDOW, frame},
-    vocabulary::{BrokerName, HostName, InstanceName, Role, chain},
+    vocabulary::{HostName, InstanceName, Role, chain},
 };
 use serde::Deserialize;
 use std::{
     collections::BTreeMap,
-    fmt,
     ops::Range,
     sync::{Arc, Mutex, PoisonError},
     time::{Duration, Instant},
@@ -52,12 +54,10 @@ use tokio::{
 
 /// Timeout for requests to this host's own broker.
 const OWN_BROKER: Duration = Duration::from_secs(2);
-/// Timeout for requests about a log. The host may have to read up to one file from a slow disk.
-const PATIENCE: Duration = Duration::from_secs(60);
 /// Limit on reading a log for other hosts, in bytes per second. The brokers of this host need the rest of the disk.
 const A_SECOND: u64 = 128 << 20;
 
-/// Slaves that must restart to be compared, each with the offset at which its log is cut first.
+/// Members that must restart to be compared, each with the offset at which its log is cut first.
 #[derive(Debug, Default)]
 pub struct Cuts {
     wanted: Mutex<BTreeMap<InstanceName, Option<u64>>>,
@@ -68,6 +68,11 @@ impl Cuts {
     fn want(&self, instance: &InstanceName, at: Option<u64>) {
         self.wanted.lock().unwrap_or_else(PoisonError::into_inner).insert(instance.clone(), at);
         self.changed.notify_one();
+    }
+
+    /// Has a member stopped, and compared before it starts again.
+    pub fn restart(&self, instance: &InstanceName) {
+        self.want(instance, None);
     }
 
     /// Returns and clears the requested cuts: the offset for each instance.
@@ -103,6 +108,9 @@ pub(super) struct Cut {
 pub(super) struct Asked {
     from: u64,
     to: u64,
+    /// A scrub reads it, so it should not stay in the page cache.
+    #[serde(default)]
+    uncached: bool,
 }
 
 impl Logs {
@@ -181,13 +189,11 @@ impl Logs {
     }
 
     pub(super) async fn hashes(&self, group: &str, from: &HostName, asked: Asked) -> Result<Bytes, Refusal> {
-        let range = within(asked, WINDOW)?;
-        self.read(group, from, range, |log, range| async move { Ok(log.hashes(range).await?.concat()) }).await
+        self.read(group, from, (asked, WINDOW), |log, range| async move { Ok(log.hashes(range).await?.concat()) }).await
     }
 
     pub(super) async fn bytes(&self, group: &str, from: &HostName, asked: Asked) -> Result<Bytes, Refusal> {
-        let range = within(asked, PIECE)?;
-        self.read(group, from, range, |log, range| async move { log.bytes(range).await }).await
+        self.read(group, from, (asked, PIECE), |log, range| async move { log.bytes(range).await }).await
     }
 
     pub(super) async fn delivered(&self, group: &str, from: &HostName) -> Result<Delivered, Refusal> {
@@ -201,13 +207,15 @@ impl Logs {
         &self,
         group: &str,
         from: &HostName,
-        range: Range<u64>,
+        (asked, most): (Asked, u64),
         read: impl FnOnce(LocalLog, Range<u64>) -> F,
     ) -> Result<Bytes, Refusal>
     where
         F: Future<Output = Result<Vec<u8>, LogError>>,
     {
+        let range = within(&asked, most)?;
         let log = self.log(&self.member(group, from)?).ok_or_else(|| failed(text!("it has no store", "它没有存储")))?;
+        let log = if asked.uncached { log.uncached() } else { log };
         let _turn = self.turn.lock().await;
         let (began, length) = (Instant::now(), range.end - range.start);
         let read = read(log, range).await.map_err(|error| failed(chain(&error)))?;
@@ -255,6 +263,10 @@ impl Logs {
         rewind::order(&launch, order).map_err(|error| failed(chain(&error)))
     }
 
+    pub(super) fn suspect(&self, group: &str, from: &HostName, at: u64) -> Result<(), Refusal> {
+        scrub::suspect(&self.member(group, from)?.launch).write(&at).map_err(|error| failed(chain(&error)))
+    }
+
     fn member_as(&self, role: Role, group: &str, from: &HostName) -> Result<Instance, Refusal> {
         let member = self.member(group, from)?;
         let is = member.launch.role;
@@ -263,8 +275,8 @@ impl Logs {
     }
 }
 
-fn within(asked: Asked, most: u64) -> Result<Range<u64>, Refusal> {
-    let Asked { from, to } = asked;
+fn within(asked: &Asked, most: u64) -> Result<Range<u64>, Refusal> {
+    let Asked { from, to, .. } = *asked;
     match to.checked_sub(from) {
         Some(length) if length <= most => Ok(from..to),
         _ => Err(Refusal(StatusCode::BAD_REQUEST, text!("a range has at most {most} bytes", "一段最多 {most} 字节"))),
@@ -273,101 +285,4 @@ fn within(asked: Asked, most: u64) -> Result<Range<u64>, Refusal> {
 
 fn failed(why: Text) -> Refusal {
     Refusal(StatusCode::SERVICE_UNAVAILABLE, why)
-}
-
-#[derive(Debug, thiserror::Error)]
-pub enum PairError {
-    /// This host's log cannot be read.
-    #[error(transparent)]
-    Own(#[from] LogError),
-    /// The other host's log cannot be read.
-    #[error(transparent)]
-    Other(#[from] LinkError),
-}
-
-/// The commit log of a group's member on another host.
-pub struct RemoteLog {
-    link: Turn<Link>,
-    group: BrokerName,
-}
-
-impl fmt::Debug for RemoteLog {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.debug_struct("RemoteLog").field("group", &self.group).finish_non_exhaustive()
-    }
-}
-
-impl RemoteLog {
-    /// Creates a handle for the group's member on a host.
-    pub fn new(host: HostName, book: Arc<super::AddressBook>, group: BrokerName) -> Self {
-        Self { link: Turn::new(Link::new(host, book)), group }
-    }
-
-    async fn ask(&self, method: Method, what: &str) -> Result<Bytes, LinkError> {
-        let path = format!("/log/{}{what}", self.group);
-        self.link.lock().await.ask(method, &path, Bytes::new(), PATIENCE).await
-    }
-
-    /// Returns the range of the log.
-    ///
-    /// # Errors
-    /// The host did not answer.
-    pub async fn extent(&self) -> Result<Extent, LinkError> {
-        serde_json::from_slice(&self.ask(Method::GET, "").await?).map_err(LinkError::Nonsense)
-    }
-
-    /// Returns how far the member had delivered its messages when it stopped.
-    ///
-    /// # Errors
-    /// The host did not answer, or has an older agent.
-    pub async fn delivered(&self) -> Result<Delivered, LinkError> {
-        serde_json::from_slice(&self.ask(Method::GET, "/delivered").await?).map_err(LinkError::Nonsense)
-    }
-
-    /// Restarts the slave, which then cuts off the incomplete message that begins at this offset.
-    ///
-    /// # Errors
-    /// The host refused the request.
-    pub async fn cut(&self, at: u64) -> Result<(), LinkError> {
-        self.ask(Method::POST, &format!("/cut?at={at}")).await.map(drop)
-    }
-
-    /// Restarts the slave, which leaves its branch before it starts again.
-    ///
-    /// # Errors
-    /// The host refused the request, or has an older agent.
-    pub async fn rejoin(&self) -> Result<(), LinkError> {
-        self.ask(Method::POST, "/rejoin").await.map(drop)
-    }
-
-    /// Moves the master's consumers back to the fork at this offset.
-    ///
-    /// # Errors
-    /// The host refused the request, or has an older agent.
-    pub async fn rewind(&self, at: u64) -> Result<(), LinkError> {
-        self.ask(Method::POST, &format!("/rewind?at={at}")).await.map(drop)
-    }
-}
-
-impl Log for RemoteLog {
-    async fn hashes(&self, range: Range<u64>) -> Result<Vec<Hash>, PairError> {
-        let body = self.ask(Method::GET, &format!("/hashes?from={}&to={}", range.start, range.end)).await?;
-        let (hashes, rest) = body.as_chunks();
-        match rest {
-            [] => Ok(hashes.to_vec()),
-            _ => Err(LinkError::Body(text!("its list of hashes is incomplete", "它的校验和列表不完整")).into()),
-        }
-    }
-}
-
-impl Source for RemoteLog {
-    type Error = PairError;
-
-    async fn bytes(&self, range: Range<u64>) -> Result<Vec<u8>, PairError> {
-        let body = self.ask(Method::GET, &format!("/bytes?from={}&to={}", range.start, range.end)).await?;
-        match body.len() as u64 <= range.end - range.start {
-            true => Ok(body.into()),
-            false => Err(LinkError::Body(text!("it sent more than requested", "它发来的比要求的多")).into()),
-        }
-    }
 }

@@ -246,6 +246,7 @@ fn router(peer: Peer) -> Router {
         .route("/log/{group}/cut", post(cut))
         .route("/log/{group}/rejoin", post(rejoin))
         .route("/log/{group}/rewind", post(rewind))
+        .route("/log/{group}/suspect", post(suspect))
         .with_state(peer)
 }
 
@@ -384,6 +385,11 @@ async fn cut(
 async fn rejoin(State(peer): State<Peer>, Path(group): Path<String>) -> Result<(), Refusal> {
     let (logs, from) = peer.logs()?;
     logs.rejoin(&group, &from)
+}
+
+async fn suspect(State(peer): State<Peer>, Path(group): Path<String>, Query(place): Query<Cut>) -> Result<(), Refusal> {
+    let (logs, from) = peer.logs()?;
+    logs.suspect(&group, &from, place.at)
 }
 
 async fn rewind(State(peer): State<Peer>, Path(group): Path<String>, Query(fork): Query<Cut>) -> Result<(), Refusal> {

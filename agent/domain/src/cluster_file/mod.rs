@@ -85,6 +85,8 @@ pub struct ClusterFile {
     pub on_hang: Option<At<OnHang>>,
     /// `supervision.hang_after`.
     pub hang_after: Option<At<Span>>,
+    /// `supervision.scrub_every`.
+    pub scrub_every: Option<At<Span>>,
     /// `agent.sync_port`.
     pub sync_port: Option<At<u16>>,
     /// `sync.hosts`.

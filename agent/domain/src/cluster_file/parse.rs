@@ -79,6 +79,7 @@ pub fn parse<'a>(text: &'a str, known: &Addresses, problems: &RefCell<Problems<'
         restart: root.section("rollout").and_then(|s| s.parsed("restart", "bad-choice")),
         on_hang: supervision.as_ref().and_then(|s| s.parsed("on_hang", "bad-choice")),
         hang_after: supervision.as_ref().and_then(|s| s.parsed("hang_after", "bad-duration")),
+        scrub_every: supervision.as_ref().and_then(|s| s.parsed("scrub_every", "bad-duration")),
         sync_port: root.section("agent").and_then(|s| s.port("sync_port")),
         sync_hosts: root.section("sync").and_then(|s| s.list("hosts", "bad-name")),
         admission: root.section("sync").and_then(|s| s.parsed("admission", "bad-choice")),

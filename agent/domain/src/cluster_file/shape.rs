@@ -63,7 +63,7 @@ pub const ROOT: &[Key] = &[
         "supervision",
         Kind::Section(SUPERVISION),
         "",
-        "What the agent does about an instance that runs but does not answer.",
+        "What the agent does about an instance that runs but does not answer, and about damaged commit logs.",
     ),
     key("namesrv", Kind::Section(NAMESRV), "", "The NameServers."),
     key(
@@ -251,6 +251,12 @@ const SUPERVISION: &[Key] = &[
         Kind::Text,
         "`60s`",
         "How long an instance must be silent to count as hanging: `10s` to `1h`. Set more than the longest pause for garbage collection or a heap dump.",
+    ),
+    key(
+        "scrub_every",
+        Kind::Text,
+        "`7d`",
+        "How often each agent reads its brokers' whole commit logs to find and repair damage: `docs/recover/damaged-log.md`. `0s` switches these passes off.",
     ),
 ];
 

@@ -37,6 +37,7 @@ use std::{
     collections::BTreeSet,
     net::{IpAddr, SocketAddr},
     path::PathBuf,
+    time::Duration,
 };
 
 /// Facts about a host that rendering needs.
@@ -104,6 +105,8 @@ pub struct Desired {
     pub declared: Declared,
     /// Slaves stand in for lost masters.
     pub acting: bool,
+    /// The time between two scrubs of a whole commit log; `None` if there are none.
+    pub scrub_every: Option<Duration>,
     /// Limits for all its instances together.
     pub limits: Limits,
     /// Why the host is drained; `None` if it is not.
@@ -182,6 +185,7 @@ pub fn desired(
         brokers: expected::brokers(topology, placement),
         declared: topology.declared.clone(),
         acting: topology.acting,
+        scrub_every: topology.scrub_every,
         limits: host.limits,
         drained: placement.drained.get(&host.name).cloned(),
         directories,

@@ -1,6 +1,6 @@
 //! Lists the findings of all modules, for documents and tests.
 
-use crate::{admission, health, messages::Finding, observed, operations, plan, resend, rollout};
+use crate::{admission, health, messages::Finding, observed, operations, plan, resend, rollout, scrub};
 
 /// Returns every finding of every module.
 pub fn all() -> impl Iterator<Item = &'static Finding> {
@@ -12,6 +12,7 @@ pub fn all() -> impl Iterator<Item = &'static Finding> {
         plan::finding::ALL,
         resend::finding::ALL,
         rollout::finding::ALL,
+        scrub::finding::ALL,
     ];
     rooms.into_iter().chain(health::finding::ALL).flatten()
 }
@@ -55,7 +56,7 @@ mod tests {
     /// Rules of the cluster file are problems with a line number, not causes.
     #[test]
     fn every_id_of_reasons_and_warnings_is_explained() {
-        let explained = meaning::CHAPTERS.iter().take(6).flat_map(|it| it.meanings);
+        let explained = meaning::CHAPTERS.iter().take(7).flat_map(|it| it.meanings);
         let explained: BTreeSet<&str> = explained.map(|meaning| meaning.id).collect();
         let found: BTreeSet<&str> = all().map(|finding| finding.id).collect();
         assert_eq!(found, explained);

@@ -166,6 +166,8 @@ pub enum Part {
 pub fn in_home(name: &str) -> Part {
     match name {
         "supervisor.lock"
+        | "log-sums"
+        | "scrub.lock"
         | "tmp"
         | "config-copies"
         | "offsets-carried.json"

@@ -189,6 +189,8 @@ pub struct Topology {
     pub restart: Restart,
     /// What the agent does about an instance that hangs.
     pub hangs: Policy,
+    /// The time between two scrubs of a whole commit log; `None` if there are none.
+    pub scrub_every: Option<std::time::Duration>,
     /// JVM settings and properties of each level.
     pub layers: Layers,
     /// Topics and consumer groups that every master should have.

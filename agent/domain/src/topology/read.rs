@@ -15,6 +15,8 @@ use crate::{
 };
 use std::{cell::RefCell, time::Duration};
 
+const WEEK: Duration = Duration::from_secs(7 * 86_400);
+
 /// Reads and judges a cluster file that has no host names as addresses.
 pub fn read(text: &str) -> Result<Topology, Vec<Problem>> {
     read_with(text, &Addresses::new())
@@ -104,6 +106,7 @@ fn read_topology(file: &ClusterFile, problems: &mut Problems<'_>) -> Option<Topo
         acting,
         restart: file.restart.as_ref().map_or(Restart::Manual, |restart| restart.value),
         hangs,
+        scrub_every: Some(file.scrub_every.as_ref().map_or(WEEK, |every| every.value.0)).filter(|it| !it.is_zero()),
         layers: layers::layers(file).without(&ignored),
         declared: topics::read_declared(file, version, problems),
         warnings: problems.warnings(),

@@ -144,7 +144,7 @@ impl LocalLog {
     /// # Errors
     /// The log cannot be read, or the file cannot be written.
     pub async fn copy_out(&self, ranges: Vec<Range<u64>>, path: PathBuf) -> Result<u64, LogError> {
-        let Self { folder, account } = self.clone();
+        let Self { folder, account, .. } = self.clone();
         let failed = {
             let path = path.clone();
             move |source| LogError::Write { path, source }

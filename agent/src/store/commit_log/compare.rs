@@ -125,7 +125,10 @@ pub fn boundary(files: &Files, offset: u64) -> Result<u64, LogError> {
 }
 
 /// Returns the bytes of the message at a boundary of a remote log, or fewer if there is no whole message.
-pub(super) async fn at<R: Source>(log: &R, offset: u64) -> Result<Vec<u8>, R::Error> {
+///
+/// # Errors
+/// The log cannot be read.
+pub async fn at<R: Source>(log: &R, offset: u64) -> Result<Vec<u8>, R::Error> {
     let bytes = log.bytes(offset..offset + PIECE).await?;
     let size = frame_size(bytes.get(..HEADER).unwrap_or_default(), u64::from(u32::MAX));
     match size.filter(|size| *size > bytes.len() as u64) {

@@ -4,12 +4,14 @@
 //! `mappedFileSizeCommitLog` (`MappedFileQueue`, 4.5-5.5.0).
 
 use super::Hash;
+use crate::host::untrusted;
 use ring::digest::{Context, SHA256};
 use rocketmq_agent_domain::rocketmq::commit_log::{Frame, HEADER, chunks, frame, frame_size};
-use rustix::fs::{Mode, OFlags};
+use rustix::fs::{Advice, Mode, OFlags, fadvise};
 use std::{
     fs::{self, File},
     io,
+    num::NonZeroU64,
     ops::Range,
     os::unix::fs::FileExt,
     path::{Path, PathBuf},
@@ -67,9 +69,11 @@ impl LogError {
 /// The files of a commit log at the time of listing.
 #[derive(Debug)]
 pub struct Files {
-    folder: PathBuf,
+    pub(super) folder: PathBuf,
     /// Start offset and length of each file, in ascending order.
-    files: Vec<(u64, u64)>,
+    pub(super) files: Vec<(u64, u64)>,
+    /// What is read stays in the page cache.
+    pub(super) is_cached: bool,
 }
 
 impl Files {
@@ -83,7 +87,7 @@ impl Files {
         let entries = match fs::read_dir(folder) {
             Ok(entries) => entries,
             Err(error) if error.kind() == io::ErrorKind::NotFound => {
-                return Ok(Self { folder: folder.to_owned(), files });
+                return Ok(Self { folder: folder.to_owned(), files, is_cached: true });
             }
             Err(error) => return Err(failed(error)),
         };
@@ -92,7 +96,10 @@ impl Files {
             let name = entry.file_name();
             let digits = name.to_str().filter(|name| name.len() == 20 && name.bytes().all(|b| b.is_ascii_digit()));
             let Some(start) = digits.and_then(|name| name.parse::<u64>().ok()) else { continue };
-            let length = entry.metadata().map_err(failed)?.len();
+            // Retention may delete a file at any moment.
+            let Some(length) = untrusted::if_there(entry.metadata()).map_err(failed)?.map(|it| it.len()) else {
+                continue;
+            };
             // The broker controls names, lengths and messages. Refuse what RocketMQ never writes, instead of reading it
             // into memory.
             if length > LONGEST_FILE || start > LAST || files.len() >= MOST_FILES {
@@ -108,7 +115,7 @@ impl Files {
             files.push((start, length));
         }
         files.sort_unstable();
-        Ok(Self { folder: folder.to_owned(), files })
+        Ok(Self { folder: folder.to_owned(), files, is_cached: true })
     }
 
     /// Returns the start offset of the first file.
@@ -132,11 +139,11 @@ impl Files {
         self.files.iter().map(|(start, _)| *start).find(|start| *start > offset)
     }
 
-    fn path(&self, start: u64) -> PathBuf {
+    pub(super) fn path(&self, start: u64) -> PathBuf {
         self.folder.join(format!("{start:020}"))
     }
 
-    fn open_file(&self, start: u64, how: OFlags) -> Result<File, io::Error> {
+    pub(super) fn open_file(&self, start: u64, how: OFlags) -> Result<File, io::Error> {
         // Open regular files only, and never block on a FIFO or follow a link, even as RocketMQ's account.
         let flags = how | OFlags::NOFOLLOW | OFlags::NONBLOCK | OFlags::CLOEXEC;
         let file = File::from(rustix::fs::open(self.path(start), flags, Mode::from_raw_mode(MODE))?);
@@ -162,9 +169,14 @@ impl Files {
             }
             let mut piece = vec![0; usize::try_from(end - at).unwrap_or_default()];
             let path = self.path(start);
-            let read =
-                self.open_file(start, OFlags::RDONLY).and_then(|file| file.read_exact_at(&mut piece, at - start));
-            read.map_err(|source| LogError::read(&path, source))?;
+            let read = self
+                .open_file(start, OFlags::RDONLY)
+                .and_then(|it| it.read_exact_at(&mut piece, at - start).map(|()| it));
+            let file = read.map_err(|source| LogError::read(&path, source))?;
+            if !self.is_cached {
+                // The kernel keeps the pages that the broker has mapped. It is only advice, so a failure does no harm.
+                let _ = fadvise(&file, at - start, NonZeroU64::new(end - at), Advice::DontNeed);
+            }
             bytes.append(&mut piece);
             at = end;
         }
@@ -209,7 +221,7 @@ impl Files {
     }
 
     /// Returns how many bytes a message at this offset can have. No message continues in the next file.
-    fn room(&self, offset: u64) -> u64 {
+    pub(super) fn room(&self, offset: u64) -> u64 {
         let file = self.files.iter().rfind(|(start, _)| *start <= offset);
         file.map_or(0, |(start, length)| (start + length).saturating_sub(offset))
     }

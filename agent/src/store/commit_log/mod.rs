@@ -6,15 +6,19 @@ mod compare;
 mod files;
 mod fill;
 mod fork;
+mod mend;
+mod survey;
 #[cfg(test)]
 #[allow(clippy::unwrap_used, clippy::panic)]
-pub(super) mod tests;
+pub(crate) mod tests;
 
 pub use aside::Tail;
-pub use compare::{Comparison, Pair, Side, boundary, compare};
+pub use compare::{Comparison, Pair, Side, at, boundary, compare};
 pub use files::{Files, LogError};
 pub use fill::{Filled, fill};
 pub use fork::{departure, fork};
+pub use mend::{given_up, leave_open};
+pub use survey::{Bounds, Cursor, Flaw, Stretch};
 
 use crate::host::{accounts::Account, unprivileged};
 use std::{future::Future, io, ops::Range, path::PathBuf, sync::Arc};
@@ -45,12 +49,23 @@ pub trait Log: Source {
 pub struct LocalLog {
     folder: Arc<PathBuf>,
     account: Option<Account>,
+    is_cached: bool,
 }
 
 impl LocalLog {
     /// Creates a handle for the log in a folder. Its files are accessed as `account`.
     pub fn new(folder: PathBuf, account: Option<Account>) -> Self {
-        Self { folder: Arc::new(folder), account }
+        Self { folder: Arc::new(folder), account, is_cached: true }
+    }
+
+    /// Returns a handle whose reads leave nothing in the page cache that the broker does not use.
+    pub fn uncached(&self) -> Self {
+        Self { is_cached: false, ..self.clone() }
+    }
+
+    /// Returns a handle whose reads stay in the page cache.
+    pub fn cached(&self) -> Self {
+        Self { is_cached: true, ..self.clone() }
     }
 
     /// Runs `work` on the log's files.
@@ -61,9 +76,9 @@ impl LocalLog {
         &self,
         work: impl FnOnce(&mut Files) -> Result<T, LogError> + Send + 'static,
     ) -> Result<T, LogError> {
-        let Self { folder, account } = self.clone();
+        let Self { folder, account, is_cached } = self.clone();
         let done = tokio::task::spawn_blocking(move || {
-            let work = || work(&mut Files::open(&folder)?);
+            let work = || work(&mut Files { is_cached, ..Files::open(&folder)? });
             unprivileged::run(account, work).unwrap_or_else(|source| Err(LogError::read(&folder, source)))
         });
         done.await.unwrap_or_else(|gone| Err(LogError::read(&self.folder, io::Error::other(gone))))

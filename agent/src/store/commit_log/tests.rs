@@ -14,7 +14,7 @@ use std::{
     sync::atomic::{AtomicU64, Ordering},
 };
 
-const FILE: u64 = 4096;
+pub const FILE: u64 = 4096;
 const PAGE: usize = 256;
 const ENOUGH: u64 = 1 << 30;
 
@@ -46,7 +46,7 @@ pub fn message(offset: u64, size: usize, fill: u8) -> Vec<u8> {
 }
 
 /// Returns the bytes of a log with messages of these sizes, and a filler at the end of each file.
-fn log(sizes: &[usize], fill: u8) -> Vec<u8> {
+pub fn log(sizes: &[usize], fill: u8) -> Vec<u8> {
     let mut bytes = Vec::new();
     for size in sizes {
         let room = FILE as usize - bytes.len() % FILE as usize;
@@ -61,7 +61,7 @@ fn log(sizes: &[usize], fill: u8) -> Vec<u8> {
 }
 
 /// Writes a log's files, all with their full length.
-fn store(folder: &Path, bytes: &[u8]) -> LocalLog {
+pub fn store(folder: &Path, bytes: &[u8]) -> LocalLog {
     fs::create_dir_all(folder).unwrap();
     for (index, part) in bytes.chunks(FILE as usize).enumerate() {
         let file = fs::File::create(folder.join(format!("{:020}", index as u64 * FILE))).unwrap();
@@ -71,13 +71,13 @@ fn store(folder: &Path, bytes: &[u8]) -> LocalLog {
     LocalLog::new(folder.to_owned(), None)
 }
 
-fn stored(folder: &Path) -> Vec<u8> {
+pub fn stored(folder: &Path) -> Vec<u8> {
     let mut names: Vec<_> = fs::read_dir(folder).unwrap().map(|entry| entry.unwrap().path()).collect();
     names.sort();
     names.iter().flat_map(|path| fs::read(path).unwrap()).collect()
 }
 
-fn wait<T>(work: impl Future<Output = T>) -> T {
+pub fn wait<T>(work: impl Future<Output = T>) -> T {
     tokio::runtime::Builder::new_current_thread().enable_all().build().unwrap().block_on(work)
 }
 

@@ -55,7 +55,13 @@ impl Supervisor for Embedded {
                 return Ok(Start::HeldBack { until: Some(until) });
             }
         }
-        match preflight::check(launch, self.shared.run_as)? {
+        let checked = preflight::check(launch, self.shared.run_as)?;
+        if let (Preflight::Clear(_), Some(gate)) = (&checked, self.shared.gate.get()) {
+            let (gate, name) = (Arc::clone(gate), launch.instance.clone());
+            // It logs its own failures.
+            let _ = tokio::task::spawn_blocking(move || gate.review(&name)).await;
+        }
+        match checked {
             Preflight::Clear(lock) if let Some(gate) = self.shared.gate.get().filter(|gate| !gate.admits(launch)) => {
                 // Obtaining the permit needs the lock, so release it.
                 drop(lock);

@@ -7,6 +7,7 @@ mod host;
 mod operations;
 mod resend;
 mod rules;
+mod scrub;
 mod serving;
 mod starts;
 
@@ -62,7 +63,7 @@ pub struct Chapter {
     pub meanings: &'static [Meaning],
 }
 
-pub static CHAPTERS: [Chapter; 7] = [
+pub static CHAPTERS: [Chapter; 8] = [
     Chapter {
         title: Text::fixed("An instance runs but has a problem", "实例在运行，但不正常"),
         meanings: serving::MEANINGS,
@@ -79,6 +80,7 @@ pub static CHAPTERS: [Chapter; 7] = [
         meanings: admission::MEANINGS,
     },
     Chapter { title: Text::fixed("Messages were set aside", "消息被放到了一边"), meanings: resend::MEANINGS },
+    Chapter { title: Text::fixed("A commit log is damaged", "commit log 损坏"), meanings: scrub::MEANINGS },
     Chapter {
         title: Text::fixed("A host is blocked, or a restart waits", "主机停在某一步，或重启在等待"),
         meanings: host::MEANINGS,

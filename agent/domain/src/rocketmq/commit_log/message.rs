@@ -10,10 +10,10 @@ use crate::vocabulary::Timestamp;
 /// Number of bytes that [`frame_size`] needs.
 pub const HEADER: usize = 8;
 
-const MESSAGE_V1: u32 = 0xdaa3_20a7;
+pub(super) const MESSAGE_V1: u32 = 0xdaa3_20a7;
 const MESSAGE_V2: u32 = 0xdaa3_20ab;
 /// Marks the filler at the end of a file that has no room for the next message (`CommitLog.BLANK_MAGIC_CODE`).
-const BLANK: u32 = 0xcbd4_3194;
+pub(super) const BLANK: u32 = 0xcbd4_3194;
 const BORN_HOST_IPV6: u32 = 0x10;
 const STORE_HOST_IPV6: u32 = 0x20;
 
@@ -44,6 +44,14 @@ impl Frame {
             Frame::Broken => None,
         }
     }
+
+    /// Returns when a whole message was stored.
+    pub fn stored_at(self) -> Option<Timestamp> {
+        match self {
+            Frame::Message { stored_at, .. } => Some(stored_at),
+            Frame::Blank { .. } | Frame::Broken => None,
+        }
+    }
 }
 
 /// Returns the length that the first [`HEADER`] bytes state, if a message or a filler starts there and has at most
@@ -65,14 +73,14 @@ pub fn frame(bytes: &[u8], offset: u64) -> Frame {
     }
     let Some(size) = frame_size(bytes, room) else { return Frame::Broken };
     let whole = usize::try_from(size).ok().and_then(|size| bytes.get(..size));
-    match whole.and_then(|whole| stored_at(whole, offset)) {
-        Some(stored_at) => Frame::Message { size, stored_at: Timestamp(stored_at) },
+    match whole.and_then(|whole| parts(whole, offset)) {
+        Some((stored_at, _)) => Frame::Message { size, stored_at: Timestamp(stored_at) },
         None => Frame::Broken,
     }
 }
 
-/// Returns the store time of a message, if the message is whole.
-fn stored_at(message: &[u8], offset: u64) -> Option<u64> {
+/// Returns the store time and the body of a message, if the message is whole.
+pub(super) fn parts(message: &[u8], offset: u64) -> Option<(u64, &[u8])> {
     let mut fields = Fields(message);
     fields.u32()?;
     let magic = fields.u32()?;
@@ -96,7 +104,7 @@ fn stored_at(message: &[u8], offset: u64) -> Option<u64> {
     fields.take(length.into())?;
     // `UtilAll.crc32` clears the sign bit.
     let has_body = body.is_empty() || crc32fast::hash(body) & 0x7fff_ffff == body_crc;
-    (fields.0.is_empty() && physical_offset == offset && has_body).then_some(stored_at)
+    (fields.0.is_empty() && physical_offset == offset && has_body).then_some((stored_at, body))
 }
 
 /// Reads big-endian fields one after the other.

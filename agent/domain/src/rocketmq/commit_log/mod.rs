@@ -5,10 +5,12 @@
 //! hashes of both, from the end back ─Search→ first difference ─walk→ boundary ─compare_tails→ TailState
 //! ```
 
+mod damage;
 mod message;
 mod search;
 mod tail_state;
 
+pub use damage::{are_messages, checksum, frame_starts, is_one_message, is_placeholder, placeholder};
 pub use message::{Frame, HEADER, frame, frame_size};
 pub use search::{CHUNK, Search, WINDOW, chunks, first_difference};
 pub use tail_state::{TailState, compare_tails};

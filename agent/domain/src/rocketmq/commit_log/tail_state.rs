@@ -82,13 +82,15 @@ pub fn compare_tails(offset: u64, master: &[u8], slave: &[u8]) -> TailState {
 
 /// Returns for each side whether it has zeros wherever the two differ.
 fn blank_where_they_differ(master: &[u8], slave: &[u8]) -> (bool, bool) {
+    // A flipped bit leaves a zero in one copy too, often in the good one. A blank page that covers one byte covers the last.
+    let mut places = master.iter().zip(slave).enumerate().filter(|(_, (master, slave))| master != slave);
+    if matches!((places.next(), places.next()), (Some((at, _)), None) if at + 1 < master.len()) {
+        return (false, false);
+    }
     let differ = master.iter().zip(slave).filter(|(master, slave)| master != slave);
     differ.fold((true, true), |(ours, theirs), (master, slave)| (ours && *master == 0, theirs && *slave == 0))
 }
 
 fn time(frame: Frame) -> Timestamp {
-    match frame {
-        Frame::Message { stored_at, .. } => stored_at,
-        Frame::Blank { .. } | Frame::Broken => Timestamp::default(),
-    }
+    frame.stored_at().unwrap_or_default()
 }

@@ -105,6 +105,30 @@ fn a_blank_page_under_the_properties_is_no_divergence_on_either_side() {
     assert_eq!(compare_tails(300, &whole, &torn), TailState::SlaveTorn { at: 300 });
 }
 
+#[test]
+fn a_flipped_bit_is_no_blank_page_in_the_good_copy() {
+    let whole = message(300, "T", b"one", b"K\x01v\x02");
+    let mut flipped = whole.clone();
+    flipped[19] ^= 4;
+    assert!(matches!(compare_tails(300, &whole, &flipped), TailState::Diverged { .. }));
+    assert!(matches!(compare_tails(300, &flipped, &whole), TailState::Diverged { .. }));
+    assert!(is_one_message(300, &whole, &flipped));
+    assert!(!is_one_message(300, &whole, &message(300, "T", b"two", b"K\x01v\x02")));
+}
+
+#[test]
+fn placeholders_are_whole_frames_that_fill_their_range() {
+    for length in [92, 300, (512 << 10) - 1, 512 << 10, 3 << 20] {
+        let mut at = 70;
+        while at < 70 + length {
+            at += frame(&placeholder(at, 70 + length - at, false).unwrap(), at).size().unwrap();
+        }
+        assert_eq!(at, 70 + length);
+    }
+    assert_eq!(placeholder(70, 91, false), None);
+    assert_eq!(frame(&placeholder(70, 9, true).unwrap(), 70), Frame::Blank { size: 9 });
+}
+
 /// Returns what a search finds in two logs that differ in these chunks.
 fn found(range: std::ops::Range<u64>, enough: u64, differs: &[u64]) -> (Option<std::ops::Range<u64>>, usize) {
     let mut search = Search::new(range, enough);

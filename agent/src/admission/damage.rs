@@ -1,0 +1,93 @@
+//! Keeps a member from starting on a damaged commit log. RocketMQ refuses a cut file, and silently drops everything
+//! behind a broken message in its last files. So every start checks these files, even one that has a permit.
+
+use super::{Admission, PERMIT};
+use crate::{
+    config::inventory::Inventory,
+    host::{clock, unprivileged},
+    scrub::Scrubber,
+    store::commit_log::{Bounds, Files},
+    supervise,
+    sync::AddressBook,
+};
+use rocketmq_agent_domain::{
+    admission::Pending,
+    desired::Instance,
+    vocabulary::{HostName, InstanceName, Timestamp},
+};
+use std::{fs, time::Duration};
+
+/// For this long after its grant, a permit stands for a log that was just checked.
+const CHECKED: Duration = Duration::from_secs(10);
+
+impl Admission {
+    /// Returns the time of an instance's permit, if the log has damage and the permit is older than `age`.
+    fn doubted(&self, name: &InstanceName, age: Duration) -> Option<Timestamp> {
+        let written = self.written(name).filter(|it| clock::now().since(it.permit.at) >= age)?;
+        let (log, bounds) = (written.commit_log?, Bounds { file_size: written.file_size, ..Bounds::default() });
+        let flaws = unprivileged::run(self.account, || Files::open(&log)?.flaws_at_start(bounds));
+        // A log that cannot be read is not known to be damaged.
+        (!flaws.ok()?.ok()?.is_empty()).then_some(written.permit.at)
+    }
+
+    /// Deletes the permit of a stopped instance whose log has damage, so that it is repaired and compared first.
+    pub fn review(&self, name: &InstanceName) {
+        if self.doubted(name, CHECKED).is_some() {
+            tracing::warn!(instance = %name, "{name}: its commit log is damaged, and is compared before it starts");
+            if let Err(error) = fs::remove_file(self.path(name, PERMIT)) {
+                tracing::warn!(instance = %name, "{name}: cannot delete its permit: {error}");
+            }
+        }
+    }
+
+    /// Does [`Self::review`], unless the instance runs.
+    pub fn review_if_stopped(&self, name: &InstanceName) {
+        let runs = |it: &Instance| matches!(supervise::occupant_of(&it.launch), Ok(Some(_)));
+        if self.written(name).is_some() && self.inventory().is_ok_and(|it| !it.desired.instance(name).is_some_and(runs))
+        {
+            self.review(name);
+        }
+    }
+
+    /// Returns the time of a permit that [`Self::review`] is about to delete. The unit of a broker runs beside that
+    /// check, and must not start on it.
+    pub fn permit_under_review(&self, name: &InstanceName) -> Option<Timestamp> {
+        // Both look at the clock at slightly different times, and this one must not doubt alone.
+        self.doubted(name, CHECKED + Duration::from_secs(2))
+    }
+
+    fn scrubber(&self, inventory: &Inventory, instance: &Instance) -> anyhow::Result<Option<Scrubber>> {
+        let book = AddressBook::find(inventory.desired.host.clone(), &inventory.cluster.topology, &self.settings)?;
+        Ok(Scrubber::new(instance, &inventory.desired, book, self.account))
+    }
+
+    /// Repairs the damage that a start would meet. Returns what the member waits for if some is left.
+    pub(super) async fn heal(&self, inventory: &Inventory, instance: &Instance) -> anyhow::Result<Option<Pending>> {
+        let name = &instance.launch.instance;
+        let has_log = self.log_of(&instance.launch).is_some() && !self.is_to_resync(name);
+        let Some(mut scrubber) = self.scrubber(inventory, instance)?.filter(|_| has_log) else { return Ok(None) };
+        let left = scrubber.before_start().await?;
+        Ok(left.first().map(|first| Pending {
+            cause: first.cause(name, false, left.len() - 1),
+            end: None,
+            lacks: false,
+        }))
+    }
+
+    /// Scrubs the file in which a stopped member differs from another one, and asks that one to do the same. Returns
+    /// whether this log was repaired.
+    pub(super) async fn scrub_at(&self, instance: &Instance, partner: &HostName, offset: u64) -> bool {
+        let scrubbed = async {
+            let Some(mut scrubber) = self.scrubber(&self.inventory()?, instance)? else { return Ok(false) };
+            let is_repaired = !scrubber.scrub_file(offset).await?.repaired.is_empty();
+            if !is_repaired {
+                scrubber.tell(&[(partner.clone(), offset)]).await;
+            }
+            anyhow::Ok(is_repaired)
+        };
+        scrubbed.await.unwrap_or_else(|error| {
+            tracing::warn!(instance = %instance.launch.instance, "{}: {error:#}", instance.launch.instance);
+            false
+        })
+    }
+}
