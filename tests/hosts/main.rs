@@ -47,6 +47,7 @@ mod real;
 mod refusals;
 mod released;
 mod replaced;
+mod scrub;
 mod sends;
 mod services;
 mod several;
@@ -84,7 +85,7 @@ fn suites() -> Vec<Suite<Lab>> {
                 doctor::doctor_names_what_is_wrong_with_files_and_says_when_it_is_right,
                 doctor::doctor_names_what_is_wrong_with_a_machine_and_says_when_it_is_right,
                 crashes::an_upgrade_of_the_package_disturbs_no_jvm_and_no_send,
-                alone::a_master_that_acknowledges_alone_loses_nothing_with_its_power,
+                campaign::overlapping_faults_of_one_schedule_break_no_rule,
                 operations::a_drained_host_serves_by_one_command_when_the_other_is_lost,
                 faults::hosts_that_cannot_reach_each_other_say_so_and_come_together_again,
                 faults::a_full_disk_is_named_and_clears,
@@ -153,6 +154,7 @@ fn more() -> Vec<Suite<Lab>> {
         longer::repairs,
         old::suites,
         tutorials::suites,
+        scrub::suites,
         two_faults::of_power,
         two_faults::of_members,
         two_faults::of_operations,

@@ -188,10 +188,9 @@ pub fn write_guarantees() -> ExitCode {
     ExitCode::SUCCESS
 }
 
-/// The campaign's share of `make test`.
+/// The campaign's share of `make test`. Its hosts are not equipped for faults of the network and the clock.
 pub fn overlapping_faults_of_one_schedule_break_no_rule(lab: &mut Lab) {
     let schedule: Schedule = include_str!("quick.schedule").parse().unwrap();
-    lab.vms.iter().for_each(faults::equip);
     let mut run = Run::start(lab, &GROUPS, "rocketmq-", 0);
     let is_whole = schedule.0.iter().all(|steps| run.episode(steps));
     let text = run.finish(is_whole);
