@@ -47,6 +47,7 @@ struct Campaign {
     schedule: Schedule,
     time: Duration,
     folder: PathBuf,
+    commit: String,
 }
 
 fn variable(name: &str) -> Option<String> {
@@ -83,7 +84,9 @@ impl Campaign {
         schedule.0.retain(|steps| !steps.is_empty());
         let name = format!("{mode}-{version}-{seed}{}", if is_by_hand { "-by-hand" } else { "" });
         let folder = root().join("target/campaign").join(name);
-        Ok(Self { cluster, seed, schedule, time: minutes("MINUTES", 60), folder })
+        let commit = Command::new("git").current_dir(root()).args(["describe", "--always", "--dirty"]).output().unwrap();
+        let commit = vm::text(&commit).trim().to_owned();
+        Ok(Self { cluster, seed, schedule, time: minutes("MINUTES", 60), folder, commit })
     }
 
     /// Runs a schedule on a new cluster, and writes its history, page and logs into a folder. Returns what ran, and the
@@ -119,9 +122,7 @@ impl Campaign {
     }
 
     fn keep_costs(&self, history: &History, judgement: &model::Judgement) {
-        let commit =
-            Command::new("git").current_dir(root()).args(["describe", "--always", "--dirty"]).output().unwrap();
-        let commit = vm::text(&commit).trim().to_owned();
+        let commit = self.commit.clone();
         let run = Cost { cluster: self.cluster.name(), is_by_hand: self.cluster.is_by_hand, commit, ..Cost::default() };
         let lines =
             table::costs(history, judgement, &run).into_iter().map(|it| serde_json::to_string(&it).unwrap() + "\n");
