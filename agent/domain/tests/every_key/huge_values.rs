@@ -29,7 +29,8 @@ const HUGE: [&str; 12] = [
 ];
 
 fn is_size(key: &Key) -> bool {
-    ["heap", "young", "direct_memory", "memory", "max_lag"].contains(&key.name)
+    // The `max_lag` of consumers is a number of messages.
+    matches!(key.kind, Kind::Text) && ["heap", "young", "direct_memory", "memory", "max_lag"].contains(&key.name)
 }
 
 fn can_be(key: &Key, value: &str) -> bool {
