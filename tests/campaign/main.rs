@@ -194,7 +194,7 @@ fn the_operator_takes_commands_hosts_and_conditions_from_the_words() {
 
 fn pair() -> Shape {
     let (hosts, groups) = (vec!["vm1", "vm2"], vec!["broker-a", "broker-b"]);
-    Shape { hosts, groups, has_controllers: false, has_small_files: true, without: vec![Action::Upgrade] }
+    Shape { hosts, groups, has_controllers: false, without: vec![Action::Upgrade] }
 }
 
 #[test]

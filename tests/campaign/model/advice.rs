@@ -34,7 +34,7 @@ pub struct Advice {
     pub is_last_resort: bool,
 }
 
-/// Returns the commands of each problem's first step, the most severe problem first.
+/// Returns the commands of each problem's first step, the most severe problem first. Notices wait until no problem is left.
 pub fn read(explanation: &Value) -> Vec<Advice> {
     let text = |value: &Value| value.as_str().unwrap_or_default().to_owned();
     let of_point = |point: &Value| {
@@ -59,5 +59,7 @@ pub fn read(explanation: &Value) -> Vec<Advice> {
         };
         (1..parts.len()).step_by(2).filter_map(advice).collect::<Vec<_>>()
     };
-    explanation["points"].as_array().into_iter().flatten().flat_map(of_point).collect()
+    let points = explanation["points"].as_array().into_iter().flatten();
+    let is_troubled = points.clone().any(|it| it["weight"] != "notice");
+    points.filter(|it| !is_troubled || it["weight"] != "notice").flat_map(of_point).collect()
 }

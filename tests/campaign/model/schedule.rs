@@ -174,7 +174,6 @@ pub struct Shape {
     pub hosts: Vec<&'static str>,
     pub groups: Vec<&'static str>,
     pub has_controllers: bool,
-    pub has_small_files: bool,
     /// The actions that make no sense in it.
     pub without: Vec<Action>,
 }
@@ -188,8 +187,6 @@ impl Shape {
         let targets: Vec<&str> = match action {
             Kill | Freeze => others.chain(self.groups.repeat(2)).collect(),
             Port => vec!["9876", "9877", "9878", "10909", "10911", "10912", "10912", "11911"],
-            // The agent cannot reserve room in files that do not exist yet.
-            FullDisk if self.has_small_files => vec!["95"],
             FullDisk => vec!["95", "100"],
             ClockStep => vec!["-3600", "-90", "90", "3600"],
             EmptiedStore | FlippedBit | CutFile | Switchover | Restart | Resync => self.groups.clone(),

@@ -82,7 +82,9 @@ pub fn costs(history: &History, Judgement { delivery, findings }: &Judgement, ru
             ..run.clone()
         }
     };
-    history.episodes.iter().enumerate().filter(|(_, it)| !it.spans.is_empty()).map(cost).collect()
+    // Without the masters' messages, losses are unknown.
+    let is_measured = |(_, it): &(usize, &Episode)| !it.spans.is_empty() && history.stored.is_some();
+    history.episodes.iter().enumerate().filter(is_measured).map(cost).collect()
 }
 
 /// Returns the worst figures of some episodes, and what a person had to do in any of them.

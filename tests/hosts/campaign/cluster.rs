@@ -72,6 +72,8 @@ impl Cluster {
             (!self.is_paired() || self.mode == "strict", &[AddGroup, AddHost, Replace, Rebuild]),
             (hosts == 1, &[Partition, OneWay, Port, Blackout, Drain]),
             (!self.has_small_files, &[FlippedBit, CutFile]),
+            // On a full disk RocketMQ deletes sealed files, and later damage would hit their only copy.
+            (self.has_small_files, &[FullDisk]),
             (self.version != "5.5.0", &[Upgrade]),
             // A timer that was set by a clock which is an hour ahead would keep the run waiting.
             (self.has_proxies, &[ClockStep]),
@@ -80,7 +82,6 @@ impl Cluster {
             hosts: ["vm1", "vm2", "vm3"][..hosts].to_vec(),
             groups: ["broker-a", "broker-b"][..groups].to_vec(),
             has_controllers: ["controller", "witness"].contains(&self.mode),
-            has_small_files: self.has_small_files,
             without: lacks.iter().filter(|it| it.0).flat_map(|it| it.1.iter().copied()).collect(),
         }
     }

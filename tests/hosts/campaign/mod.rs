@@ -84,7 +84,8 @@ impl Campaign {
         schedule.0.retain(|steps| !steps.is_empty());
         let name = format!("{mode}-{version}-{seed}{}", if is_by_hand { "-by-hand" } else { "" });
         let folder = root().join("target/campaign").join(name);
-        let commit = Command::new("git").current_dir(root()).args(["describe", "--always", "--dirty"]).output().unwrap();
+        let commit =
+            Command::new("git").current_dir(root()).args(["describe", "--always", "--dirty"]).output().unwrap();
         let commit = vm::text(&commit).trim().to_owned();
         Ok(Self { cluster, seed, schedule, time: minutes("MINUTES", 60), folder, commit })
     }
