@@ -67,6 +67,9 @@ tests:
       - {alertname: RocketMQConfigWithoutMajority, eval_time: 7h}
       - {alertname: RocketMQCertificateExpires, eval_time: 7h}
       - {alertname: RocketMQConsumerStuck, eval_time: 7h}
+      - {alertname: RocketMQConsumerBehind, eval_time: 7h}
+      - {alertname: RocketMQConsumerAbsent, eval_time: 7h}
+      - {alertname: RocketMQDeadLetters, eval_time: 7h}
       - {alertname: RocketMQUnreadExpires, eval_time: 7h}
 
   - name: A host that was taken out of service raises no alert about its instances
