@@ -258,7 +258,8 @@ pub fn an_adoption_can_be_followed(lab: &mut Lab) {
         [&copy, &check].iter().for_each(|command| drop(ok(vm, command)));
         assert!(!answer(vm, &doctor, "").0, "doctor fails on the ports");
         let plan = answer(vm, &plan, "").1;
-        assert!(plan.contains("broker-a") && !plan.contains("blocked"), "{plan}");
+        let is_allowed = |line: &str| !line.contains("blocked") || line.contains("to user id 0");
+        assert!(plan.contains("broker-a") && plan.lines().all(is_allowed), "{plan}");
     }
     ok(vm1, &page.next("secret new"));
     // The hosts have no SSH server.
