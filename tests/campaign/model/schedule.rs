@@ -43,7 +43,6 @@ pub enum Action {
     AddHost,
     Replace,
     Rebuild,
-    Convert,
 }
 
 use Action::*;

@@ -97,7 +97,7 @@ impl<'l> Run<'l> {
 
     fn begin(&mut self, number: usize, step: &Step) -> bool {
         let at = Recorder::now();
-        if matches!(step.action, Action::AddHost | Action::Replace | Action::Convert) && self.lab.vms.len() == 2 {
+        if matches!(step.action, Action::AddHost | Action::Replace) && self.lab.vms.len() == 2 {
             let vm = self.lab.another("vm3");
             faults::equip(vm);
             self.recorder.watch(vm.name, vm.address);

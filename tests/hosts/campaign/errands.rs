@@ -52,10 +52,6 @@ pub fn opening(lab: &mut Lab, recorder: &Recorder, step: &Step) -> Errand {
             lab.vms.iter().for_each(|vm| vm.copy_in(&zip("5.5.1"), "opt/next.zip"));
             "upgrade 5.5.1 --source /opt/next.zip --observe 5s --yes".to_owned()
         }
-        Action::Convert if target == "controller" => {
-            "cluster convert controller --witness vm3=10.77.0.3 --yes".to_owned()
-        }
-        Action::Convert => format!("cluster convert {target} --yes"),
         Action::AddHost => "host add vm3 --address 10.77.0.3 --yes".to_owned(),
         Action::Replace => return (other, format!("host replace {host} vm3 --address 10.77.0.3 --yes")),
         Action::Rebuild => {
