@@ -13,6 +13,9 @@ use std::{
 const ESTABLISHED: u8 = 0x01;
 const TIME_WAIT: u8 = 0x06;
 const LISTEN: u8 = 0x0a;
+/// A connection counts as gone after so many retransmissions in a row, which take about 1.4 s on a LAN. A host without
+/// power closes nothing, and RocketMQ drops its connections only after 20 s.
+const UNANSWERED: u32 = 3;
 
 /// A TCP socket.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -20,6 +23,8 @@ pub struct Socket {
     local: SocketAddr,
     remote: SocketAddr,
     state: u8,
+    /// The other end has stopped acknowledging.
+    is_stalled: bool,
     inode: u64,
 }
 
@@ -29,7 +34,7 @@ impl Socket {
         self.inode
     }
 
-    /// Whether the connection still exists.
+    /// Returns whether the connection still exists, and is not stalled.
     ///
     /// # Errors
     /// This kernel cannot be asked about a single socket.
@@ -88,7 +93,7 @@ impl Sockets {
     }
 
     fn connections(&self, wanted: impl Fn(&Socket) -> bool) -> Vec<Socket> {
-        self.0.iter().filter(|socket| socket.state == ESTABLISHED && wanted(socket)).cloned().collect()
+        self.0.iter().filter(|it| it.state == ESTABLISHED && !it.is_stalled && wanted(it)).cloned().collect()
     }
 }
 
@@ -103,8 +108,9 @@ fn parse_line(line: &str) -> Option<Socket> {
     let local = parse_address(fields.next()?)?;
     let remote = parse_address(fields.next()?)?;
     let state = u8::from_str_radix(fields.next()?, 16).ok()?;
-    let inode = fields.nth(5)?.parse().ok()?;
-    Some(Socket { local, remote, state, inode })
+    let is_stalled = u32::from_str_radix(fields.nth(2)?, 16).ok()? >= UNANSWERED;
+    let inode = fields.nth(2)?.parse().ok()?;
+    Some(Socket { local, remote, state, is_stalled, inode })
 }
 
 /// Parses `0100007F:1F90`: 32-bit words in the machine's byte order, then the port.
@@ -190,10 +196,21 @@ mod tests {
             local: "127.0.0.1:10912".parse().unwrap(),
             remote: "10.0.0.2:40000".parse().unwrap(),
             state: ESTABLISHED,
+            is_stalled: false,
             inode: 4711,
         };
         assert_eq!(parse(line), [expected]);
         assert_eq!(parse("  sl  local_address rem_address   st tx_queue rx_queue tr tm->when retrnsmt   uid"), []);
         assert_eq!(parse("  11: 0100007F:2AA0 02"), []);
+    }
+
+    #[test]
+    fn a_connection_whose_packets_go_unanswered_does_not_count() {
+        let accepted = |retransmissions: u8| {
+            let ends = "0100007F:2AA0 0200000A:9C40";
+            let line = format!("11: {ends} 01 0000000C:00000000 01:000009B1 {retransmissions:08X} 3000 0 4711 2 0 20");
+            Sockets(parse(&line)).accepted(10912).len()
+        };
+        assert_eq!([0, 2, 3, 12].map(accepted), [1, 1, 0, 0]);
     }
 }

@@ -1,7 +1,7 @@
 //! Asks the kernel whether a single connection still exists (sock_diag(7)). This is a direct look-up, while a list of
 //! all sockets takes milliseconds even if there are few. Every account may ask.
 
-use super::{ESTABLISHED, Socket};
+use super::{ESTABLISHED, Socket, UNANSWERED};
 use nix::{
     errno::Errno,
     sys::socket::{AddressFamily, MsgFlags, NetlinkAddr, SockFlag, SockProtocol, SockType, recv, sendto, socket},
@@ -14,6 +14,7 @@ use std::{io, net::IpAddr, os::fd::AsRawFd};
 const HEADER: usize = 16;
 const REQUEST: usize = 56;
 const STATE_AT: usize = HEADER + 1;
+const RETRANSMISSIONS_AT: usize = HEADER + 3;
 const INODE_AT: usize = HEADER + 68;
 const NLM_F_REQUEST: u16 = 1;
 const NLMSG_ERROR: u16 = 2;
@@ -22,7 +23,7 @@ const IPPROTO_TCP: u8 = 6;
 /// Matches any socket with these addresses: `INET_DIAG_NOCOOKIE`, twice.
 const NO_COOKIE: [u8; 8] = [0xff; 8];
 
-/// Whether the socket exists and is connected.
+/// Returns whether the socket exists, is connected, and is not stalled.
 ///
 /// # Errors
 /// The kernel cannot be asked, for example because the module for it is missing.
@@ -78,7 +79,8 @@ fn read(answer: &[u8], inode: u64) -> io::Result<bool> {
         },
         (Some(SOCK_DIAG_BY_FAMILY), Some(_)) => {
             // If nothing is connected, the kernel reports the listener on that address instead.
-            Ok(answer.get(STATE_AT) == Some(&ESTABLISHED) && number(INODE_AT).map(u64::from) == Some(inode))
+            let is_it = answer.get(STATE_AT) == Some(&ESTABLISHED) && number(INODE_AT).map(u64::from) == Some(inode);
+            Ok(is_it && answer.get(RETRANSMISSIONS_AT).is_some_and(|count| u32::from(*count) < UNANSWERED))
         }
         _ => Err(io::Error::other(text!(
             "the kernel's answer about a socket is not as it should be",
