@@ -5,7 +5,7 @@ SHELL := /bin/bash
 CLAIMS := cluster-claims rollout-after-hosts
 # The suites of clusters that run after the hosts, so that both lanes take as long.
 AFTER_HOSTS := rollout
-BUILDS := tests-built real-things
+BUILDS := tests-built real-things demo-release static-program deb-tools
 HALVES := quick-waits quick-computes
 ifeq ($(filter $(MAKECMDGOALS),$(CLAIMS) $(BUILDS) $(HALVES)),)
 .NOTPARALLEL:
@@ -44,7 +44,7 @@ QUICK := $(filter-out catalogue cluster hosts sources,$(sort \
 WAIT := http refusals sync
 
 .PHONY: help page docs setup build release distribution client catalogue lint quick as-root fuzz sim sources monitoring cluster $(CLAIMS) \
-	$(BUILDS) $(HALVES) rollout-claims hosts-claims hosts hosts-tools released more soak campaign guarantees test test-all demo clean-demo bench packaging-tools deb rpm tar dist arm64 packages-check
+	$(BUILDS) $(HALVES) rollout-claims hosts-claims hosts hosts-tools released more soak campaign guarantees test test-all demo clean-demo bench packaging-tools package-parts deb rpm tar dist arm64 packages-check
 
 help: ## This list
 	@awk -F ':.*## ' '/^[a-z-]+:.*## / { printf "  %-15s %s\n", $$1, $$2 }' $(firstword $(MAKEFILE_LIST))
@@ -120,7 +120,7 @@ $(CLIENTS) $(MORE_CLIENTS): $(DIST)/client-%/Client.class: tests/java/Client.jav
 	javac -nowarn -cp '$(@D)/lib/*' -d $(@D) $<
 
 $(WORKLOADS): $(DIST)/client-%/Workload.class: tests/java/Workload.java tests/java/Throughput.java $(DIST)/client-%/Client.class
-	javac -nowarn -cp '$(@D)/lib/*' -d $(@D) $(filter %.java,$^)
+	javac -nowarn -cp '$(@D)/lib/*:$(@D)' -d $(@D) $(filter %.java,$^)
 
 $(GRPC_CLIENT): tests/java/GrpcClient.java tests/java/GrpcWorkload.java
 	rm -rf $(@D) && mkdir -p $(@D)/lib
@@ -229,9 +229,12 @@ test-all: ## All claims: hours; RESUME=1 leaves out what passed on this commit (
 	@$(MAKE) --no-print-directory more
 	@$(MAKE) --no-print-directory soak
 
-demo: setup build ## A whole cluster on this machine, to look at: tests/demo.sh
-	@tests/rocketmq/make-distribution.sh 5.5.0
+demo: setup ## A whole cluster on this machine, to look at: tests/demo.sh
+	@$(MAKE) --no-print-directory --jobs=2 build demo-release
 	tests/demo.sh
+
+demo-release:
+	@tests/rocketmq/make-distribution.sh $(or $(DEMO_VERSION),5.5.0)
 
 clean-demo: ## Remove what it wrote
 	tests/demo.sh clean
@@ -248,13 +251,24 @@ bench: release ## Measure the agent: tests/bench/run.sh
 packaging-tools: ## Install what the packages are built and checked with; the first time some minutes
 	@tests/setup.sh packaging
 
-deb: packaging-tools ## The Debian package, with a static program: target/packages
+# The compiler ends with minutes on one core, and the tools get the other.
+package-parts:
+	@tests/setup.sh static
+	@$(MAKE) --no-print-directory --jobs=2 static-program deb-tools
+
+static-program:
+	packaging/build.sh
+
+deb-tools:
+	@nice -n 19 tests/setup.sh deb
+
+deb: package-parts ## The Debian package, with a static program: target/packages
 	packaging/build.sh deb
 
-rpm: packaging-tools ## The rpm package, likewise
+rpm: package-parts packaging-tools ## The rpm package, likewise
 	packaging/build.sh rpm
 
-tar: packaging-tools ## The same files as an archive, likewise
+tar: package-parts ## The same files as an archive, likewise
 	packaging/build.sh tar
 
 dist: packaging-tools ## A release, signed with the GnuPG key KEY=...: packages of both processors, repositories; target/dist

@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # Builds the packages that are named (deb, rpm, tar) into target/packages, for ARCH=x86_64 or aarch64. Needs what
-# `tests/setup.sh packaging` installs, and for aarch64 `tests/setup.sh arm64`.
+# `tests/setup.sh packaging` installs, and for aarch64 `tests/setup.sh arm64`. Without a name it builds only the program.
 #
 # One commit gives the same bytes wherever and whenever it is built: times come from the commit, paths of this machine
 # are kept out of the program, and the packages are put together from a copy whose times and modes are set.
@@ -36,25 +36,30 @@ deb_options=()
 [[ $profile == release ]] || deb_options+=(--fast)
 # The program is stripped already, and this machine's strip may not know the other processor.
 [[ $arch == x86_64 ]] || deb_options+=(--no-strip)
+[[ $profile != release ]] || build=(cargo auditable build)
+if [[ $profile == test ]]; then
+    program=target/debug/rocketmq-agent
+    # With a test, crates have the features that the tests need, and none is compiled a second time.
+    "${build[@]}" --profile test --locked --bin rocketmq-agent --test layering
+else
+    "${build[@]}" --profile "$profile" --locked --target "$target" --bin rocketmq-agent --config profile.dev.strip=true \
+        --config profile.dev.debug=false \
+        --config "target.$target.rustflags = ['--remap-path-prefix=$cargo_home=cargo', '--remap-path-prefix=$root=.']"
+fi
+[[ $# -gt 0 ]] || exit 0
+
 sbom=target/sbom/rocketmq-agent.cdx.json
 rm -rf target/sbom && mkdir -p target/sbom
 if [[ $profile == release ]]; then
-    build=(cargo auditable build)
     # It writes one beside each manifest. The program's own names the other crate of this tree too.
     cargo cyclonedx --quiet --format json --spec-version 1.5 --target "$target" --no-build-deps --override-filename sbom
     sed "s,file://$root,file:///rocketmq-agent,g" sbom.json >"$sbom"
     rm -f sbom.json agent/domain/sbom.json
 fi
-if [[ $profile == test ]]; then
-    program=target/debug/rocketmq-agent
-    # With an example, crates have the features that the tests need, and none is compiled a second time.
-    "${build[@]}" --locked --bin rocketmq-agent --example manual
-else
-    "${build[@]}" --profile "$profile" --locked --target "$target" --bin rocketmq-agent --config profile.dev.strip=true \
-        --config profile.dev.debug=false --config profile.dev.package.rocketmq-agent-domain.opt-level=0 \
-        --config "target.$target.rustflags = ['--remap-path-prefix=$cargo_home=cargo', '--remap-path-prefix=$root=.']"
-fi
-"${undated[@]}" CARGO_TARGET_DIR="${HOST_TARGET_DIR:-target}" cargo run --quiet --locked --example manual -- target/manual
+emulator=()
+[[ $arch == "$(uname -m)" ]] || emulator=("qemu-$arch-static")
+rm -rf target/manual
+"${emulator[@]}" "$program" --lang en manual target/manual
 
 stage=$out/stage
 rm -rf "$stage"

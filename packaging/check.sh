@@ -77,7 +77,7 @@ rm -f "$newer"
 say "the same bytes from another folder, at another time"
 mkdir "$scratch/again"
 tar -c --exclude=./.git --exclude=./target . | tar -x --touch -C "$scratch/again"
-(umask 077 && cd "$scratch/again" && HOST_TARGET_DIR=$root/target packaging/build.sh deb rpm)
+(umask 077 && cd "$scratch/again" && packaging/build.sh deb rpm)
 for package in "$deb" "$rpm"; do
     cmp "$package" "$scratch/again/target/packages/$(basename "$package")" || fail "not reproducible: $package"
     sha256sum "$package"

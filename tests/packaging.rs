@@ -112,7 +112,7 @@ fn every_script_of_the_packages_is_known_here() {
 #[test]
 fn no_asset_is_missing_in_the_tree() {
     for source in deb().values() {
-        // These files are built: the program, and the output of packaging/manual.rs.
+        // These files are built: the program, and the output of its command `manual`.
         if source.starts_with("target/") {
             continue;
         }

@@ -101,7 +101,7 @@ crate_tool() { # NAME VERSION OPTION...
     grep -qs "^\"$1 $2 " "$root/target/tools/.crates.toml" && return
     say "building $1 $2 into target/tools"
     # They run for seconds: time that goes into making them faster is lost.
-    CARGO_PROFILE_RELEASE_OPT_LEVEL=1 CARGO_PROFILE_RELEASE_LTO=off CARGO_PROFILE_RELEASE_CODEGEN_UNITS=16 \
+    CARGO_PROFILE_RELEASE_OPT_LEVEL=${LEVEL:-1} CARGO_PROFILE_RELEASE_LTO=off CARGO_PROFILE_RELEASE_CODEGEN_UNITS=16 \
         cargo install --quiet --locked --root "$root/target/tools" "$1@$2" "${@:3}"
 }
 
@@ -111,8 +111,7 @@ deb() {
     [[ ${PACKAGE_PROFILE:-release} == test ]] || static
     # What a release says of the crates that it is built from.
     [[ ${PACKAGE_PROFILE:-release} == release ]] || return 0
-    crate_tool cargo-auditable 0.7.7
-    crate_tool cargo-cyclonedx 0.5.9
+    LEVEL=0 crate_tool cargo-cyclonedx 0.5.9
 }
 
 # What turns docs into a book.
@@ -120,10 +119,11 @@ book() {
     crate_tool mdbook 0.5.4 --no-default-features --features search
 }
 
-# What the program is linked with so that it needs no libc.
+# What builds a program that needs no libc, and names its crates.
 static() {
     have musl-gcc || install musl-tools
     rust_target x86_64-unknown-linux-musl
+    [[ ${PACKAGE_PROFILE:-release} != release ]] || LEVEL=0 crate_tool cargo-auditable 0.7.7
 }
 
 rust_target() {
@@ -249,7 +249,7 @@ system_packages
 rust
 for more in "$@"; do
     case $more in
-    arm64 | java8 | repositories | deb | packaging | hosts | etcd | prometheus | book | web | golang | ssh | python_lint | eslint | checkstyle) "$more" ;;
+    static | arm64 | java8 | repositories | deb | packaging | hosts | etcd | prometheus | book | web | golang | ssh | python_lint | eslint | checkstyle) "$more" ;;
     *) say "no such part: $more"; exit 2 ;;
     esac
 done

@@ -33,6 +33,7 @@ mod invite;
 mod join;
 mod language;
 pub mod log;
+mod manual;
 mod membership;
 mod messages;
 mod mistakes;
@@ -142,6 +143,8 @@ enum Command {
     PrepareStore(prepare_store::PrepareStore),
     #[command(about = help!("Tell the package scripts that root owns the instances' folders", "告诉安装包的脚本：实例的目录属于 root"), hide = true)]
     OwnsHomes,
+    #[command(about = help!("Write the man pages and shell completions (the build of a package runs this)", "写出 man 手册和 shell 补全（构建安装包时运行这个命令）"), hide = true)]
+    Manual(manual::Manual),
     #[command(about = help!("Fit the package's units to this host's systemd (the package scripts run this)", "让安装包的单元适配这台主机的 systemd（安装包的脚本运行这个命令）"), hide = true)]
     FitUnits(fit_units::FitUnits),
     #[command(about = help!("Compare a broker's commit log with the other member's, and let it start (its unit needs this at boot)", "把 broker 的 commit log 与另一个成员的比较，然后让它启动（它的单元在开机时需要）"), hide = true)]
@@ -280,26 +283,31 @@ async fn run_agent(config: &Path) -> anyhow::Result<ExitCode> {
     }
 }
 
-fn dispatch(arguments: Arguments) -> anyhow::Result<ExitCode> {
-    let (config, names) = arguments.config()?;
-    name_commands_with(names.option());
-    // One thread is enough for a program that mostly waits. Long disk work has its own threads.
-    let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build()?;
-    let settings = match arguments.command {
+fn settings_for(command: &Command, config: &Path, names: LocalNames) -> anyhow::Result<Settings> {
+    Ok(match command {
         // The start of a unit must not depend on a file that somebody is editing.
         Command::Ready(_)
         | Command::CarryOffsets(_)
         | Command::PrepareStore(_)
         | Command::OwnsHomes
+        | Command::Manual(_)
         | Command::FitUnits(_)
         | Command::AwaitPermit(_)
         | Command::Import(_)
         | Command::Schema => Settings::from(names),
         // These read the file themselves.
         Command::Run | Command::Admit(_) => Settings::from(names),
-        Command::Messages(ref messages) if !messages.resend => Settings::from(names),
-        _ => Settings::read(&config)?,
-    };
+        Command::Messages(messages) if !messages.resend => Settings::from(names),
+        _ => Settings::read(config)?,
+    })
+}
+
+fn dispatch(arguments: Arguments) -> anyhow::Result<ExitCode> {
+    let (config, names) = arguments.config()?;
+    name_commands_with(names.option());
+    // One thread is enough for a program that mostly waits. Long disk work has its own threads.
+    let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build()?;
+    let settings = settings_for(&arguments.command, &config, names)?;
     show_token(&settings);
     match arguments.command {
         Command::Run => runtime.block_on(run_agent(&config)),
@@ -349,6 +357,7 @@ fn dispatch(arguments: Arguments) -> anyhow::Result<ExitCode> {
         Command::CarryOffsets(carry) => runtime.block_on(carry.run(settings)),
         Command::PrepareStore(prepare) => Ok(prepare.run()),
         Command::OwnsHomes => Ok(exit_code::code(exit_code::OK)),
+        Command::Manual(manual) => manual.run(),
         Command::FitUnits(fit) => fit.run(),
         Command::Admit(admit) => runtime.block_on(admit.run(&config, &LastGood::of(&settings.names))),
         Command::AwaitPermit(wait) => runtime.block_on(wait.run(settings)),

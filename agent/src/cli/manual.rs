@@ -1,26 +1,33 @@
-//! Generates the man pages and shell completions for the packages from the command line's definition. It writes
-//! `man/*.1` and `completions/*` into the given folder. This tool is only used to build packages and is not shipped.
+//! `manual`: writes the man pages and shell completions of the packages from the command line's definition.
 
-// The folder belongs to the person who builds, and no other process writes there.
-#![allow(clippy::disallowed_methods)]
-
+use super::{Arguments, exit_code};
+use anyhow::Context;
 use clap::{Command, CommandFactory};
 use clap_complete::{Shell, generate_to};
 use clap_mangen::{Man, roff::Roff};
-use rocketmq_agent::cli::Arguments;
 use std::{
-    env, fs, io,
+    fs, io,
     path::{Path, PathBuf},
+    process::ExitCode,
 };
 
-fn main() -> io::Result<()> {
-    let Some(out) = env::args_os().nth(1).map(PathBuf::from) else {
-        return Err(io::Error::other("usage: manual FOLDER"));
-    };
-    // Remove the pages of commands that no longer exist.
-    if out.exists() {
-        fs::remove_dir_all(&out)?;
+#[derive(Debug, clap::Args)]
+pub(super) struct Manual {
+    #[arg(help = help!("A new folder for man and completions", "用来存放 man 和 completions 的新目录"))]
+    folder: PathBuf,
+}
+
+impl Manual {
+    pub(super) fn run(self) -> anyhow::Result<ExitCode> {
+        let folder = self.folder.display();
+        write(&self.folder).with_context(|| text!("cannot write {folder}", "无法写入 {folder}"))?;
+        Ok(exit_code::code(exit_code::OK))
     }
+}
+
+fn write(out: &Path) -> io::Result<()> {
+    // A folder that exists may have links, or pages of other commands.
+    fs::create_dir(out)?;
     let (man, completions) = (out.join("man"), out.join("completions"));
     fs::create_dir_all(&man)?;
     fs::create_dir_all(&completions)?;
