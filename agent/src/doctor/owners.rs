@@ -75,7 +75,7 @@ fn run(host: &Host) -> Vec<Finding> {
 
 fn repair(host: &Host) -> anyhow::Result<Vec<Text>> {
     let Ok(Some(account)) = host.account else { return Ok(Vec::new()) };
-    let mut done = Vec::new();
+    let (mut done, mut in_use) = (Vec::new(), Vec::new());
     for instance in host.instances() {
         let home = &instance.launch.directory;
         let mut wrong = Vec::new();
@@ -88,11 +88,13 @@ fn repair(host: &Host) -> anyhow::Result<Vec<Text>> {
             continue;
         }
         if let Some(occupant) = Host::occupant(instance)? {
-            bail!(text!(
+            in_use.push(text!(
                 "{occupant} is using {}: stop it first",
                 "{occupant} 正在使用 {}：它结束之前那里什么也不改",
                 home.display()
             ));
+            // An adoption stops one process at a time.
+            continue;
         }
         for tree in wrong {
             let given = give(&tree, account).with_context(|| {
@@ -116,5 +118,8 @@ fn repair(host: &Host) -> anyhow::Result<Vec<Text>> {
             done.extend(left);
         }
     }
-    Ok(done)
+    if done.is_empty() && !in_use.is_empty() {
+        bail!(Text::join(&in_use, "; "));
+    }
+    Ok([done, in_use].concat())
 }
