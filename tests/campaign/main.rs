@@ -211,12 +211,12 @@ fn at_most_three_faults_overlap_and_one_copy_survives() {
     for steps in &schedule.0 {
         let faults_at =
             |at| steps.iter().filter(|it| it.action.is_fault() && (it.at..=it.at + it.lasts).contains(&at)).count();
-        most = (0..130).map(faults_at).fold(most, usize::max);
+        most = (0..310).map(faults_at).fold(most, usize::max);
         assert!(steps.iter().filter(|it| it.action.destroys()).count() <= 1, "{steps:?}");
     }
     assert_eq!(most, 3);
     let actions: std::collections::BTreeSet<Action> = schedule.0.iter().flatten().map(|it| it.action).collect();
-    assert!(actions.len() == 29 && !actions.contains(&Action::Upgrade), "{actions:?}");
+    assert!(actions.len() == 30 && !actions.contains(&Action::Upgrade), "{actions:?}");
 }
 
 #[test]

@@ -34,6 +34,7 @@ fn one_group() -> Lab {
 }
 
 pub fn a_master_and_its_slave_come_up(lab: &mut Lab) {
+    lab.vms.iter_mut().for_each(Vm::own_network);
     lab.install_everywhere();
     share_a_secret(lab);
 }

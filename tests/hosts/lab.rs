@@ -5,6 +5,7 @@ use crate::real::{
     with_idle_brokers, zip,
 };
 use crate::vm::{self, Vm, run};
+use rocketmq_agent::rocketmq::remoting::Credential;
 use rocketmq_agent_domain::vocabulary::Role;
 use std::{
     fs,
@@ -129,6 +130,18 @@ impl Lab {
         self
     }
 
+    /// Lets only the administrator use the brokers, and makes the lab's clients that user.
+    pub fn with_access_control(self) -> Self {
+        let (name, key) = ("rocketmq-admin", "Kq3xT9wPz7Lm2VbN8rYc");
+        fs::write(self.dir.join("administrator"), format!("{name} {key}")).unwrap();
+        for vm in &self.vms {
+            fs::create_dir_all(vm.path("etc/rocketmq-agent")).unwrap();
+            vm.write_secret("etc/rocketmq-agent/acl.key", key);
+        }
+        self.client.sign_as(Some(Credential::new(name, key)));
+        self.with_sections(&format!("[acl]\naccess_key = \"{name}\"\n"))
+    }
+
     /// Adds sections to the cluster file.
     pub fn with_sections(self, text: &str) -> Self {
         let file = fs::read_to_string(self.cluster_file()).unwrap();
@@ -175,6 +188,11 @@ impl Lab {
     /// Stops expecting answers from a host that is lost for good.
     pub fn lose(&mut self, name: &str) {
         self.cluster.hosts.retain(|(host, _)| *host != name);
+        self.lacks_namesrv(name);
+    }
+
+    /// Takes a host out of the list of NameServers that clients use.
+    pub fn lacks_namesrv(&mut self, name: &str) {
         let address = self.vm(name).address;
         self.cluster.namesrvs.retain(|namesrv| namesrv.ip() != address);
     }

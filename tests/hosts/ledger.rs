@@ -51,7 +51,8 @@ impl Ledger {
         let [_, event, body, rest] = [(); 4].map(|()| words.next().unwrap_or_default());
         match event {
             "OK" => {
-                self.acknowledged.insert(body.to_owned());
+                // A transaction that is rolled back promises no delivery.
+                self.acknowledged.extend((kind(body) != "rollback").then(|| body.to_owned()));
                 *self.by_group.entry(rest.split(' ').next().unwrap_or_default().to_owned()).or_default() += 1;
             }
             "FAILED" => {

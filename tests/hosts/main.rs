@@ -6,17 +6,20 @@
 #![allow(clippy::disallowed_methods, clippy::unwrap_used, clippy::panic)]
 
 mod acting;
+mod adoption;
 mod alone;
 mod bench;
 mod boundary;
 mod bring_up;
 mod campaign;
 mod commit_logs;
+mod conversion;
 mod crashes;
 mod disk;
 mod disks;
 mod doctor;
 mod drains;
+mod failover;
 mod faults;
 mod given_up;
 mod growth;
@@ -33,6 +36,7 @@ mod members;
 #[path = "../campaign/model/mod.rs"]
 mod model;
 mod names;
+mod network;
 mod old;
 mod one_file;
 mod one_master;
@@ -149,6 +153,7 @@ fn bench() -> Vec<Suite<Lab>> {
 /// Suites that take too long for `make test`.
 fn more() -> Vec<Suite<Lab>> {
     [
+        failover::suites,
         incident::suites,
         longer::stories,
         longer::repairs,

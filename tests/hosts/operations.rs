@@ -16,7 +16,7 @@ use rocketmq_agent_domain::{rocketmq::online::PERMISSION, vocabulary::Role};
 const GROUP: &str = "broker-b";
 
 /// Runs a command of the agent that must succeed.
-fn ok(vm: &Vm, words: &str) -> String {
+pub fn ok(vm: &Vm, words: &str) -> String {
     vm.ok(&["sh", "-c", &format!("rocketmq-agent {words}")])
 }
 

@@ -8,7 +8,7 @@ use rustix::process::{Pid, Signal, kill_process};
 use std::{
     fs::{self, File},
     net::Ipv4Addr,
-    os::unix::fs::PermissionsExt,
+    os::unix::fs::{PermissionsExt, symlink},
     path::{Path, PathBuf},
     process::{Child, Command, Output, Stdio},
 };
@@ -35,6 +35,7 @@ pub struct Vm {
     nspawn: Option<Child>,
     /// The old host that it imitates.
     age: Option<Age>,
+    owns_network: bool,
 }
 
 /// What an old host has.
@@ -62,11 +63,20 @@ impl Vm {
         let layers = format!("lowerdir={},upperdir={upper},workdir={work}", base.display());
         run("mount", &["-t", "overlay", "overlay", "-o", &layers, &root]);
         let disk = Disk::new(&folder, &folder.join("root").join(DATA));
-        let vm = Self { name, address, folder, disk, nspawn: None, age: None };
+        let vm = Self { name, address, folder, disk, nspawn: None, age: None, owns_network: false };
         vm.write("etc/hostname", &format!("{name}\n"));
         vm.write("etc/hosts", &format!("127.0.0.1 localhost\n{address} {name}\n"));
         vm.plug_in();
         vm
+    }
+
+    /// Lets its programs change its addresses. It must be off.
+    pub fn own_network(&mut self) {
+        // It would start then, and the agent's unit would wait two minutes for a link that it does not manage.
+        for unit in ["systemd-networkd.service", "systemd-networkd.socket", "systemd-networkd-wait-online.service"] {
+            symlink("/dev/null", self.path(&format!("etc/systemd/system/{unit}"))).unwrap();
+        }
+        self.owns_network = true;
     }
 
     /// Makes it an old host. It must be off.
@@ -112,72 +122,6 @@ impl Vm {
         fs::copy(from, self.path(to)).unwrap();
     }
 
-    pub fn namespace(&self) -> String {
-        format!("rocketmq-{}", self.name)
-    }
-
-    /// Returns the name of the network link from the host to the switch.
-    pub fn cable(&self) -> String {
-        format!("to-{}", self.name)
-    }
-
-    fn plug_in(&self) {
-        let (namespace, cable, address) = (self.namespace(), self.cable(), format!("{}/24", self.address));
-        run("ip", &["netns", "add", &namespace]);
-        run("ip", &["link", "add", &cable, "type", "veth", "peer", "name", "eth0", "netns", &namespace]);
-        run("ip", &["link", "set", &cable, "master", super::lab::SWITCH, "up"]);
-        run("ip", &["-n", &namespace, "address", "add", &address, "dev", "eth0"]);
-        for card in ["lo", "eth0"] {
-            run("ip", &["-n", &namespace, "link", "set", card, "up"]);
-        }
-    }
-
-    /// Sets whether the host and the other hosts can reach each other. This machine always can.
-    pub fn set_reachable(&self, reachable: bool) {
-        run("bridge", &["link", "set", "dev", &self.cable(), "isolated", if reachable { "off" } else { "on" }]);
-    }
-
-    /// Sets whether packets from this host to the other one are dropped.
-    pub fn sends_nothing_to(&self, other: &Self, nothing: bool) {
-        let (change, address) = (if nothing { "add" } else { "delete" }, other.address.to_string());
-        run("ip", &["-n", &self.namespace(), "route", change, "blackhole", &address]);
-    }
-
-    /// Silently drops packets for this port, as some firewalls do. None accepts everything again.
-    pub fn drops_what_comes_to(&self, port: Option<u16>) {
-        let (namespace, port) = (self.namespace(), port.map(|port| port.to_string()));
-        let rule = |words: &[&str]| run("ip", &[&["-n", &namespace, "rule"], words].concat());
-        match port {
-            // Normally the first rule accepts packets for the host itself. The new rule must come before it.
-            Some(port) => {
-                rule(&["add", "pref", "10", "lookup", "local"]);
-                rule(&["delete", "pref", "0"]);
-                rule(&["add", "pref", "5", "iif", "eth0", "ipproto", "tcp", "dport", &port, "blackhole"]);
-            }
-            None => {
-                rule(&["add", "pref", "0", "lookup", "local"]);
-                rule(&["delete", "pref", "5"]);
-                rule(&["delete", "pref", "10"]);
-            }
-        }
-    }
-
-    /// Reduces the socket buffers to a few thousand bytes, so that only a small part of a large message is in transit.
-    pub fn hold_little_on_the_way(&self) {
-        for buffer in ["net.ipv4.tcp_rmem=4096 8192 8192", "net.ipv4.tcp_wmem=4096 8192 8192"] {
-            run("ip", &["netns", "exec", &self.namespace(), "sysctl", "-q", "-w", buffer]);
-        }
-    }
-
-    /// Sets the longest packet that the link carries. Longer ones are silently dropped, because the host's network card
-    /// still sends the usual 1500 bytes.
-    pub fn set_longest_packet(&self, longest: Option<u16>) {
-        run("ip", &["link", "set", &self.cable(), "mtu", &longest.unwrap_or(1500).to_string()]);
-        // Normally this kind of link handles many packets as a single one of any length.
-        let segments = if longest.is_some() { "1" } else { "65535" };
-        run("ip", &["-n", &self.namespace(), "link", "set", "eth0", "gso_max_segs", segments]);
-    }
-
     /// Makes the data disk read-only (`ro`), as the kernel does when a disk fails, or writeable again (`rw`).
     pub fn remount_data(&self, mode: &str) {
         self.disk.remount(mode);
@@ -186,6 +130,7 @@ impl Vm {
     /// Switches the host on and waits until its systemd accepts commands.
     pub fn boot(&mut self) {
         assert!(self.nspawn.is_none(), "{} is on already", self.name);
+        run("ip", &["link", "set", &self.cable(), "up"]);
         let console = File::options().create(true).append(true).open(self.folder.join("console")).unwrap();
         let namespace = format!("--network-namespace-path=/run/netns/{}", self.namespace());
         let root = self.root().display().to_string();
@@ -205,6 +150,7 @@ impl Vm {
             .env("ALL", self.folder.parent().unwrap())
             .args(["-c", script, "sh", "sh", "systemd-nspawn", "--quiet", "--boot", "--register=no", "--keep-unit"])
             .args(["--console=pipe", "-M", self.name, "-D", &root, &namespace])
+            .args(self.owns_network.then_some("--capability=CAP_NET_ADMIN"))
             .stdin(Stdio::null())
             .stdout(console.try_clone().unwrap())
             .stderr(console)

@@ -67,6 +67,8 @@ import org.apache.rocketmq.tools.command.CommandUtil;
 
 public final class Client {
     private final Map<String, String> options = new HashMap<>();
+    /** A file in the home folder that the program is started with. */
+    private static final Path ADMINISTRATOR = Path.of(System.getProperty("user.home"), "administrator");
     private final CountDownLatch finished = new CountDownLatch(1);
     private volatile boolean stopped;
     private volatile int status = 1;
@@ -331,10 +333,16 @@ public final class Client {
         }
     }
 
-    /** What signs every request; nothing does without --access-key. */
+    /** Returns the signer for the name and the key in {@link #ADMINISTRATOR}; null without that file. */
+    static RPCHook administrator() throws Exception {
+        String[] words = Files.exists(ADMINISTRATOR) ? Files.readString(ADMINISTRATOR).split(" ") : null;
+        return words == null ? null : new AclClientRPCHook(new SessionCredentials(words[0], words[1]));
+    }
+
+    /** What signs every request. */
     private RPCHook credential() throws Exception {
         if (!options.containsKey("access-key")) {
-            return null;
+            return administrator();
         }
         String secret = Files.readString(Path.of(required("secret-file"))).trim();
         return new AclClientRPCHook(new SessionCredentials(required("access-key"), secret));

@@ -43,6 +43,7 @@ import org.apache.rocketmq.client.consumer.listener.ConsumeConcurrentlyStatus;
 import org.apache.rocketmq.client.consumer.listener.ConsumeOrderlyStatus;
 import org.apache.rocketmq.client.consumer.listener.MessageListenerConcurrently;
 import org.apache.rocketmq.client.consumer.listener.MessageListenerOrderly;
+import org.apache.rocketmq.client.consumer.rebalance.AllocateMessageQueueAveragely;
 import org.apache.rocketmq.client.producer.DefaultMQProducer;
 import org.apache.rocketmq.client.producer.LocalTransactionState;
 import org.apache.rocketmq.client.producer.SendCallback;
@@ -55,6 +56,7 @@ import org.apache.rocketmq.common.message.Message;
 import org.apache.rocketmq.common.message.MessageDecoder;
 import org.apache.rocketmq.common.message.MessageExt;
 import org.apache.rocketmq.common.message.MessageQueue;
+import org.apache.rocketmq.remoting.RPCHook;
 import org.apache.rocketmq.tools.admin.DefaultMQAdminExt;
 import org.apache.rocketmq.tools.command.CommandUtil;
 
@@ -66,8 +68,9 @@ public final class Workload {
 
     private final String namesrvs, prefix, logFile;
     private final PrintStream log;
-    private final DefaultMQProducer producer = new DefaultMQProducer("workload");
-    private final TransactionMQProducer transactor = new TransactionMQProducer("transactions");
+    private final RPCHook signer = Client.administrator();
+    private final DefaultMQProducer producer = new DefaultMQProducer("workload", signer);
+    private final TransactionMQProducer transactor = new TransactionMQProducer("transactions", signer);
     private final AtomicInteger inFlight = new AtomicInteger();
     private DefaultMQPushConsumer consumer;
     private volatile boolean paused = true;
@@ -127,7 +130,7 @@ public final class Workload {
     }
 
     private void createTopics() throws Exception {
-        var admin = new DefaultMQAdminExt();
+        var admin = new DefaultMQAdminExt(signer);
         admin.setNamesrvAddr(namesrvs);
         admin.start();
         try {
@@ -269,7 +272,7 @@ public final class Workload {
     }
 
     private void startOrderlyConsumer() throws Exception {
-        var sorter = new DefaultMQPushConsumer("Sorter");
+        var sorter = new DefaultMQPushConsumer("Sorter", signer, new AllocateMessageQueueAveragely());
         sorter.setNamesrvAddr(namesrvs);
         sorter.subscribe(ORDERED, "*");
         sorter.registerMessageListener((MessageListenerOrderly) (messages, context) -> {
@@ -292,7 +295,7 @@ public final class Workload {
     /** Waits until it has an offset for every queue: a new group begins at the end that a queue has at that moment. */
     @SuppressWarnings("deprecation") // Only what stands behind the consumer knows its queues.
     private void startConsumer() throws Exception {
-        consumer = new DefaultMQPushConsumer(GROUP);
+        consumer = new DefaultMQPushConsumer(GROUP, signer, new AllocateMessageQueueAveragely());
         consumer.setNamesrvAddr(namesrvs);
         consumer.subscribe(MIXED, "*");
         consumer.subscribe(ORDERED, "*");
@@ -322,7 +325,7 @@ public final class Workload {
 
     @SuppressWarnings("deprecation") // The one consumer that can be told which member of a group to read from.
     private void audit() throws Exception {
-        var reader = new DefaultMQPullConsumer("Auditor");
+        var reader = new DefaultMQPullConsumer("Auditor", signer);
         reader.setNamesrvAddr(namesrvs);
         reader.setInstanceName("audit-" + System.nanoTime());
         reader.start();

@@ -8,6 +8,7 @@
 mod broker_log;
 mod channel;
 mod damage;
+mod elected;
 mod fork;
 mod memory;
 mod rejoin;
@@ -194,7 +195,10 @@ impl Admission {
         let end = unprivileged::run(self.account, || Files::open(&store.commit_log)?.end())??;
         let newest = member.broker.as_ref().map_or(FIRST, ExpectedBroker::newest_timeline);
         let has_missed = mark::timeline(launch)? < newest;
-        if is_master {
+        if has_missed {
+            self.leave_elections(member, store)?;
+        }
+        if launch.role != Role::Slave {
             if has_missed {
                 self.take_tables(launch);
             }

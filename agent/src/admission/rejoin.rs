@@ -12,7 +12,10 @@ use super::{
     seeker::{Attempt, Seeker, Tries},
 };
 use crate::{
-    store::commit_log::{Comparison, Pair, Side, compare},
+    store::{
+        commit_log::{Comparison, Pair, Side, compare},
+        elected,
+    },
     sync::{PairError, RemoteLog},
 };
 use rocketmq_agent_domain::{
@@ -66,7 +69,9 @@ impl Admission {
                 self.follow(seeker, log, (own.clone(), &other), Redelivery::After(given_up_until)).await
             }
         };
-        let takes_over = is_promoted && !has_joined && timeline.lost.is_none();
+        // In a conversion the master stays, and has delivered more than the other member knows.
+        let stays = seeker.instance.launch.role == Role::Member || elected::has_epochs(&seeker.store.root);
+        let takes_over = is_promoted && !has_joined && timeline.lost.is_none() && !stays;
         if takes_over
             && matches!(done, Ok(Attempt::Granted(_)))
             && let Err(error) = self.continue_deliveries(seeker, log, &other).await
@@ -89,7 +94,7 @@ impl Admission {
     }
 
     /// Cuts a slave's log where it departs from its master's. The part that is cut off is kept.
-    async fn follow(
+    pub(super) async fn follow(
         &self,
         seeker: &Seeker<'_>,
         log: &RemoteLog,

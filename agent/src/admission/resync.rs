@@ -2,7 +2,7 @@
 //! by itself if the slave's log ends before its master's begins, because RocketMQ would wait for ever. Otherwise a
 //! person orders it.
 
-use super::{Admission, channel::Channel, read, seeker::Seeker};
+use super::{Admission, channel::Channel, elected, read, seeker::Seeker};
 use crate::{
     host::{
         clock,
@@ -145,14 +145,21 @@ impl Admission {
             .instance(name)
             .with_context(|| text!("{host} has no instance {name}", "{host} 没有实例 {name}"))?;
         let launch = &instance.launch;
-        let ([master], Some(store), Role::Slave) = (&launch.partners[..], &launch.store, launch.role) else {
+        let master = match (&launch.store, launch.role) {
+            (_, Role::Slave) => launch.partners.first().cloned(),
+            (Some(store), Role::Member) if store.format == StoreFormat::Epochs => {
+                elected::other_master(&inventory.desired, instance, store).await?
+            }
+            _ => None,
+        };
+        let (Some(master), Some(store)) = (&master, &launch.store) else {
             bail!(text!(
                 "{name} is not a slave on this host: only a slave can copy its messages again",
                 "{name} 在这里不是从节点：只有从节点能重新复制它的消息"
             ));
         };
         let is_in_rocksdb = instance.broker.as_ref().and_then(|broker| broker.config.get("storeType"));
-        if store.format != StoreFormat::Plain || is_in_rocksdb.is_some_and(|kind| kind.contains("RocksDB")) {
+        if is_in_rocksdb.is_some_and(|kind| kind.contains("RocksDB")) {
             bail!(text!(
                 "the agent cannot copy the store format of {name}: move the store aside by hand",
                 "agent 不能复制 {name} 的存储格式：请手动把它的存储移到一边"

@@ -131,6 +131,9 @@ impl Admission {
         tries: &Tries,
     ) -> anyhow::Result<()> {
         let (launch, is_master) = (&instance.launch, instance.launch.role == Role::Master);
+        if missed.is_some() && launch.role != Role::Member {
+            self.leave_elections(instance, store)?;
+        }
         let mut end = 0;
         if let Some(partner) = launch.partners.first().filter(|_| is_master) {
             if missed.is_some() {
@@ -141,7 +144,7 @@ impl Admission {
             let (own, client) = (seeker.extent().await?, channel::client(&inventory.desired));
             self.note_fork(instance, (&own, seeker.is_unclean().await?), missed, tries, &client).await?;
             end = own.end;
-        } else {
+        } else if launch.role == Role::Slave {
             // An order from its time as master.
             rewind::note(launch).remove()?;
         }
@@ -160,6 +163,9 @@ impl Admission {
         tries: &mut Tries,
     ) -> anyhow::Result<Option<Pending>> {
         let launch = &instance.launch;
+        if launch.role == Role::Member {
+            return self.ask_controllers(inventory, (instance, store), missed, tries).await;
+        }
         let timeline = mark::timeline(launch)?;
         let newest = missed.map_or(timeline, |missed| missed.number);
         if std::mem::replace(&mut tries.timeline, newest) != newest {

@@ -97,5 +97,6 @@ pub(super) fn is_rendered(instance: &Instance) -> Result<bool, FileError> {
     let is_slave = conf.get("brokerRole").map(|role| role == "SLAVE");
     let has_role = is_slave.is_none_or(|is_slave| is_slave == (instance.launch.role == Role::Slave));
     let is_held = mark::settles_until(instance).is_none() || send_fence::says_so(&conf);
-    Ok(has_role && is_held)
+    let has_mode = conf.contains_key("enableControllerMode") == (instance.launch.role == Role::Member);
+    Ok(has_role && has_mode && is_held)
 }

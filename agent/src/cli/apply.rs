@@ -184,7 +184,10 @@ async fn commit(settings: &Settings, change: Change<'_>, how: &How) -> anyhow::R
                 };
                 keeps_a_copy(before, &next.placement, answers, |group, host| {
                     let slave = report.instance(group.as_str(), host);
-                    serves(group, host) || slave.is_some_and(|it| it.in_sync_in(before.timeline(group)).is_some())
+                    let follows = before.is_elected(group) && slave.is_some_and(|it| it.is_ready());
+                    serves(group, host)
+                        || follows
+                        || slave.is_some_and(|it| it.in_sync_in(before.timeline(group)).is_some())
                 })?;
                 keeps_who_hands_over(before, &next.placement, serves)?;
             }

@@ -23,6 +23,15 @@ use std::{
 /// Lists the lines of the cluster file that differ. For every host, it then lists the files that would differ and the
 /// instances to restart, in the order of the roll-out. It ignores what runs, so the text is the same on every host.
 pub(super) fn between(held: &Document, next: &Cluster) -> anyhow::Result<String> {
+    let (text, restarted) = of_files(held, next)?;
+    Ok(text + &restarts(next, &restarted))
+}
+
+/// Lists the lines and files that differ. Also returns the instances that need a restart.
+pub(super) fn of_files(
+    held: &Document,
+    next: &Cluster,
+) -> anyhow::Result<(String, BTreeSet<(HostName, InstanceName)>)> {
     let mut text = String::from("cluster.toml\n");
     text += &lines(held.text(), &next.text);
     // A file in force that is no longer valid must not keep anybody from fixing it.
@@ -31,7 +40,7 @@ pub(super) fn between(held: &Document, next: &Cluster) -> anyhow::Result<String>
             "this agent cannot read the committed file any more: only the lines were compared\n",
             "现行的文件这个 agent 已不接受：只比较了各行\n"
         );
-        return Ok(text);
+        return Ok((text, BTreeSet::new()));
     };
     let before =
         Cluster { text: held.text().to_owned(), topology: Arc::new(topology), placement: held.placement().clone() };
@@ -69,7 +78,7 @@ pub(super) fn between(held: &Document, next: &Cluster) -> anyhow::Result<String>
             (None, None) => {}
         }
     }
-    Ok(text + &restarts(next, &restarted))
+    Ok((text, restarted))
 }
 
 /// Describes what becomes of topics, consumer groups and users.

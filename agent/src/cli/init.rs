@@ -18,8 +18,11 @@ use crate::{
 use anyhow::bail;
 use rocketmq_agent_domain::{
     language::Text,
-    operations::outline::{Outline, OutlinedHost, usual_mode, version_in},
-    topology::Mode,
+    operations::{
+        conversion::with_witness,
+        outline::{Outline, OutlinedHost, failover, usual_mode, version_in},
+    },
+    topology::{Mode, Topology},
     vocabulary::{Address, ClusterName, HostName, Span, Version, Zone, trimmed, typed},
 };
 use std::{
@@ -51,6 +54,8 @@ pub(super) struct Init {
     name: Option<ClusterName>,
     #[arg(long = "zone", value_name = "NAME=ZONE", help = help!("The failure domain of a host: masters and their slaves are placed in different ones", "主机的故障域：主节点和它的从节点放在不同的域中"))]
     zones: Vec<OfHosts<Zone>>,
+    #[arg(long, value_name = "NAME=ADDRESS", conflicts_with = "mode", help = help!("A small third host that runs only a controller; two hosts then fail over by themselves (mode controller)", "只运行 controller 的第三台小主机；两台主机因此可以自动故障转移（controller 模式）"))]
+    witness: Option<OfHost<Address>>,
 }
 
 /// What an option says of one host.
@@ -103,6 +108,7 @@ pub(super) struct Incomplete(Text);
 impl Init {
     pub(super) async fn run(self, settings: Settings, config: &Path) -> anyhow::Result<ExitCode> {
         setup::uses_secret(&settings)?;
+        setup::require_unit(&settings, config).await?;
         let path = &settings.cluster_file;
         let is_new = setup::written(&settings)?.is_none();
         let cluster = self.cluster(&settings, is_new)?;
@@ -135,6 +141,8 @@ impl Init {
             _ => text!("RocketMQ starts when these hosts have joined", "这些主机加入之后，RocketMQ 就会启动"),
         };
         say(starts)?;
+        let Topology { mode, version, hosts, .. } = &*cluster.topology;
+        failover(*mode, *version, hosts.len()).filter(|_| is_new).into_iter().try_for_each(say)?;
         Ok(exit_code::code(exit_code::OK))
     }
 
@@ -152,6 +160,7 @@ impl Init {
                 path.display()
             ));
         }
+        let witness = self.witness.as_ref().map(|it| it.host.clone());
         let outline = match is_asked && io::stdin().is_terminal() {
             true => questions::outline()?,
             false => self.outline()?,
@@ -161,22 +170,29 @@ impl Init {
             "nothing was written, as the cluster file would have these mistakes:",
             "什么也没有写入，因为集群文件会有这些错误："
         );
-        Ok(Cluster::from_text(path, outline.text(), None).inspect_err(|_| complain(mistakes))?)
+        let others: Vec<_> =
+            outline.hosts.iter().map(|it| &it.name).filter(|it| Some(*it) != witness.as_ref()).collect();
+        let text = witness
+            .as_ref()
+            .and_then(|it| with_witness(&outline.text(), &others, it))
+            .unwrap_or_else(|| outline.text());
+        Ok(Cluster::from_text(path, text, None).inspect_err(|_| complain(mistakes))?)
     }
 
     fn says_something(&self) -> bool {
-        let Self { hosts, release, version, mode, name, zones } = self;
+        let Self { hosts, release, version, mode, name, zones, witness } = self;
         !hosts.is_empty()
             || !zones.is_empty()
             || release.is_some()
             || version.is_some()
             || mode.is_some()
             || name.is_some()
+            || witness.is_some()
     }
 
     /// The cluster that the options describe.
     fn outline(self) -> anyhow::Result<Outline> {
-        let Self { hosts, release, version, mode, name, zones } = self;
+        let Self { hosts, release, version, mode, name, zones, witness } = self;
         let mut zones: Vec<_> = zones.into_iter().flat_map(|it| it.0).collect();
         if hosts.is_empty() {
             let why = text!(
@@ -199,7 +215,8 @@ impl Init {
             let at = zones.iter().position(|zone| zone.host == *host)?;
             Some(zones.remove(at).value)
         };
-        let hosts = hosts.into_iter().flat_map(|it| it.0).map(|OfHost { host, value }| {
+        let mode = mode.or(witness.as_ref().map(|_| Mode::Controller));
+        let hosts = hosts.into_iter().flat_map(|it| it.0).chain(witness).map(|OfHost { host, value }| {
             let zone = zone_of(&host);
             OutlinedHost { name: host, address: value, zone }
         });

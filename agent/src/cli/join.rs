@@ -70,6 +70,7 @@ impl Typed {
 impl Join {
     pub(super) async fn run(self, mut settings: Settings, config: &Path) -> anyhow::Result<ExitCode> {
         setup::uses_secret(&settings)?;
+        setup::require_unit(&settings, config).await?;
         let token = self.token.read()?;
         let name = &token.invitation.host;
         if let Some(said) = self.name.as_ref().filter(|said| *said != name) {

@@ -1,7 +1,9 @@
 //! `group`, `host` and `cluster`: changes that an edited cluster file cannot ask for. Each command shows what it does, asks,
 //! submits the operation and follows it. The agents carry it out.
 
+mod conversion;
 mod drain;
+mod elected;
 mod growth;
 mod life_signs;
 mod promotion;
@@ -77,6 +79,8 @@ pub(super) struct Cluster {
 enum ClusterCommand {
     #[command(about = help!("Spread the masters over the hosts again, as after a promotion", "把主节点重新分散到各主机，例如在提升之后"))]
     Rebalance(Planned),
+    #[command(about = help!("Give a running cluster automatic failover, or take that back; all messages stay", "让运行中的集群具备自动故障转移，或者退回；所有消息都保留"))]
+    Convert(conversion::Convert),
     #[command(about = help!("Stop all instances on all hosts in order, for example before a power cut", "按顺序停止每台主机上的每个实例，例如在断电之前"))]
     Stop(Planned),
     #[command(about = help!("Start every instance on every host again", "重新启动每台主机上的每个实例"))]
@@ -216,6 +220,7 @@ impl Cluster {
         let cluster = Committed::read(&settings).await?;
         match self.command {
             ClusterCommand::Rebalance(how) => cluster.rebalance(how).await,
+            ClusterCommand::Convert(convert) => cluster.convert(&settings, convert).await,
             ClusterCommand::Stop(how) => cluster.order_all(settings, Verb::Stop, how).await,
             ClusterCommand::Start(how) => cluster.order_all(settings, Verb::Start, how).await,
             ClusterCommand::Destroy(destroy) => cluster.destroy(settings, destroy).await,
@@ -227,8 +232,8 @@ impl Group {
     pub(super) async fn run(self, settings: Settings) -> anyhow::Result<ExitCode> {
         let cluster = Committed::read(&settings).await?;
         match self.command {
-            GroupCommand::Promote(Promote { group, to, how }) if cluster.topology()?.mode.is_elected() => {
-                cluster.switch_over(group, to, how.planned).await
+            GroupCommand::Promote(Promote { group, to, how }) if cluster.document().placement().is_elected(&group) => {
+                cluster.promote_member(group, to, how).await
             }
             GroupCommand::Promote(Promote { group, to, how }) => cluster.promote(group, to, how).await,
             GroupCommand::Switchover(Switchover { group, to, how }) => cluster.switch_over(group, to, how).await,

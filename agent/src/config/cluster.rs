@@ -140,7 +140,17 @@ impl Cluster {
         let controllers =
             self.placement.controllers.iter().map(|s| format!("controller:{}@{}:{}", s.id, s.host, s.port));
         let services = self.placement.services.iter().map(|s| format!("{}@{}:{:?}", s.role, s.host, s.ports));
-        digest(placed.chain(namesrvs).chain(controllers).chain(services).collect::<Vec<_>>().join("\n").as_bytes())
+        let conversion = self.placement.conversion.iter().filter_map(|it| serde_json::to_string(it).ok());
+        digest(
+            placed
+                .chain(namesrvs)
+                .chain(controllers)
+                .chain(services)
+                .chain(conversion)
+                .collect::<Vec<_>>()
+                .join("\n")
+                .as_bytes(),
+        )
     }
 }
 

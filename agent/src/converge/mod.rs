@@ -136,6 +136,8 @@ impl Jvm {
             broker::run(self.clone(), fenced),
             rewind::run(beside()),
             metadata::run(beside()),
+            metadata::heirs::run(beside()),
+            metadata::offsets::run(beside()),
             reserve::run(self.clone())
         );
     }

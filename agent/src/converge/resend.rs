@@ -5,12 +5,13 @@ use super::Inputs;
 use crate::{
     resend::{self, Order},
     rocketmq::{
-        acl,
+        acl, masters,
         remoting::{Broker, Client},
     },
 };
 use rocketmq_agent_domain::{
-    desired::{Desired, Instance},
+    desired::{Desired, Instance, Partner},
+    placement::MASTER_ID,
     resend::finding::RESENDING,
     vocabulary::InstanceName,
 };
@@ -72,7 +73,13 @@ async fn send_due(goal: &Desired, instance: &Instance) -> anyhow::Result<()> {
     let Some(expected) = &instance.broker else { return Ok(()) };
     let client = Client::new(TIMEOUT);
     acl::renew(&client, goal);
-    let address = expected.master().map_or(instance.address, |master| master.address);
+    let mut address = expected.master().map_or(instance.address, |master| master.address);
+    if expected.elections.is_some() {
+        let info = masters::view(&client, &goal.namesrvs).await?;
+        let leads =
+            |it: &&Partner| info.address(expected.group.as_str(), MASTER_ID) == Some(&it.client_address.to_string());
+        address = expected.others().into_iter().find(leads).map_or(address, |master| master.address);
+    }
     let master = Broker::new(&client, address.to_string(), TIMEOUT);
     let mut ended = Ok(());
     for file in resend::list(&resend::folder(&instance.launch)).into_iter().filter(resend::SetAsideFile::is_due) {

@@ -47,12 +47,19 @@ struct Master<'m> {
 pub(super) async fn run(mut jvm: Jvm) {
     let mut last: Option<Run> = None;
     while let Some(goal) = jvm.round().await {
-        let Some(instance) = goal.desired.instance(&jvm.name).filter(|it| it.launch.role == Role::Master) else {
+        let Some(instance) = goal.desired.instance(&jvm.name).filter(|it| it.launch.role != Role::Slave) else {
             continue;
         };
         let (name, note) = (&jvm.name, rewind::note(&instance.launch));
         let (Ok(Some(order)), Some(store)) = (note.read(), &instance.launch.store) else { continue };
-        let Some(resets_itself) = resets_itself(&jvm) else { continue };
+        if instance.launch.role == Role::Member && !jvm.is_reported(|it| it.role == Role::Master) {
+            // Another member was elected, and this one takes its offsets.
+            if jvm.is_reported(|it| it.role == Role::Slave && it.is_ready()) {
+                note.remove().unwrap_or_else(|error| warn!("{:#}", anyhow::Error::from(error)));
+            }
+            continue;
+        }
+        let Some(resets_itself) = resets_itself(&jvm, instance.launch.role) else { continue };
         let (broker, log) =
             (jvm.broker(instance, TIMEOUT), LocalLog::new(store.commit_log.clone(), jvm.inputs.account));
         last.take_if(|run| run.ordered_at != order.at);
@@ -75,10 +82,14 @@ pub(super) async fn run(mut jvm: Jvm) {
     }
 }
 
-/// Returns whether a broker resets offsets itself; `None` unless it answers as master.
-fn resets_itself(jvm: &Jvm) -> Option<bool> {
+/// Returns whether a broker resets offsets itself; `None` unless it answers as master. The configuration of a member
+/// does not show its election.
+fn resets_itself(jvm: &Jvm, role: Role) -> Option<bool> {
     let facts = jvm.facts()?;
-    let config = facts.config.known().filter(|config| config.get("brokerId").is_some_and(|id| id == "0"))?;
+    let config = facts
+        .config
+        .known()
+        .filter(|config| role == Role::Member || config.get("brokerId").is_some_and(|id| id == "0"))?;
     Some(config.get("useServerSideResetOffset").is_some_and(|value| value == "true"))
 }
 
@@ -172,7 +183,7 @@ impl Master<'_> {
 ///
 /// # Errors
 /// It did not answer, or does not accept the agent.
-fn is_taken(answer: Result<(), RemotingError>) -> Result<bool, RemotingError> {
+pub(super) fn is_taken(answer: Result<(), RemotingError>) -> Result<bool, RemotingError> {
     match answer {
         Err(error) if error.response_code().is_some() && error.unauthorized().is_none() => {
             debug!("a consumer offset is not set: {error}");

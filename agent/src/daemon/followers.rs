@@ -105,8 +105,12 @@ fn rollout_goal(goal: &Goal, desired: &Arc<Desired>) -> rollout::Goal {
     let hosts_of_slaves = agents.iter().filter(|(host, _)| hosts_of_slaves.contains(&host)).cloned().collect();
     rollout::Goal {
         desired: Arc::clone(desired),
-        // An upgrade is an order to restart.
-        restart: if goal.config.is_upgrading { Restart::Auto } else { cluster.topology.restart },
+        // An upgrade is an order to restart. A conversion restarts each broker itself.
+        restart: match (goal.config.is_upgrading, &cluster.placement.conversion) {
+            (true, _) => Restart::Auto,
+            (false, Some(_)) => Restart::Manual,
+            (false, None) => cluster.topology.restart,
+        },
         paused: goal.config.paused.as_ref().map(paused),
         order,
         hosts_of_slaves,

@@ -221,11 +221,13 @@ fn keeps_data(earlier: &Cluster, next: &Goal) -> Result<(), StrandedData> {
     let (before, after) = (&earlier.topology, &next.cluster.topology);
     keeps_messages(&earlier.placement, after, &next.cluster.placement)?;
     let (Some(old), Some(new)) = (before.host(name), after.host(name)) else { return Ok(()) };
+    let is_raft = before.mode.is_raft() || after.mode.is_raft();
+    let is_converted = !is_raft && earlier.placement.converts_to(&next.cluster.placement, name);
     let changes = [
         ("cluster.name", before.name != after.name),
         ("base_dir", old.base_dir != new.base_dir),
         ("cluster.layout", before.layout != after.layout),
-        ("cluster.mode", !before.mode.reads_stores_of(after.mode)),
+        ("cluster.mode", !before.mode.reads_stores_of(after.mode) && !is_converted),
     ];
     let store = |instance: &InstanceName, role| Folders::new(&old.base_dir, before.layout, instance, role).store();
     for seat in earlier.placement.brokers_on(name) {

@@ -45,20 +45,24 @@ impl<S: Supervisor> Reconciler<S> {
         }
     }
 
-    /// Stops the brokers that run on a store of an earlier timeline than their group's.
+    /// Stops the brokers that run on a store of an earlier timeline than their group's. Stopped ones lose their permit.
     pub(super) async fn stop_superseded(&self, goal: &Goal, processes: &Processes) {
         for instance in &goal.desired.instances {
             let name = &instance.launch.instance;
             let Some(timeline) = instance.broker.as_ref().and_then(|broker| broker.timeline.as_ref()) else { continue };
             let runs = matches!(processes.get(name), Some(Fact::Known(ProcessState::Running { .. })));
+            // The permit is read first: admission writes a new one only after the mark.
+            let may_run = runs || self.admission.permit(name).is_some();
             // An unreadable mark is no reason to stop anything.
-            if !runs || mark::timeline(&instance.launch).is_ok_and(|own| own >= timeline.number) {
+            if !may_run || mark::timeline(&instance.launch).is_ok_and(|own| own >= timeline.number) {
                 continue;
             }
-            warn!(instance = %name, "{name}: stopped: the store on {} has its group's next master", timeline.from);
             let failed = |error: anyhow::Error| warn!(instance = %name, "{name}: {error:#}");
             self.admission.revoke(name).unwrap_or_else(|error| failed(error.into()));
-            self.supervisor.stop(name).await.unwrap_or_else(|error| failed(error.into()));
+            if runs {
+                warn!(instance = %name, "{name}: stopped: the store on {} has its group's next master", timeline.from);
+                self.supervisor.stop(name).await.unwrap_or_else(|error| failed(error.into()));
+            }
         }
     }
 }

@@ -35,6 +35,18 @@ impl Users {
         self.users.iter().map(user).collect()
     }
 
+    pub fn is_empty(&self) -> bool {
+        self.users.is_empty() && self.rights.is_empty()
+    }
+
+    /// Returns the users that a broker lacks, with their rights, and the rights of those that have none there.
+    #[must_use]
+    pub fn missing_in(mut self, has: &Self) -> Self {
+        self.users.retain(|name, _| !has.users.contains_key(name));
+        self.rights.retain(|name, _| !has.rights.contains_key(name));
+        self
+    }
+
     /// Gives a new broker those of these users that it lacks, and the rights of those that have none there.
     ///
     /// # Errors

@@ -198,6 +198,8 @@ impl Task {
             _ => self.ask(own).await,
         };
         let (permission, has_backlog) = (self.permission().await, self.has_backlog().await);
+        // In a half-converted cluster, the controllers know only some groups.
+        let moved = self.record.as_ref().and_then(|record| goal.desired.instance(&record.instance)?.broker.as_ref());
         let facts = Facts {
             now: clock::now(),
             restart: goal.restart,
@@ -208,7 +210,7 @@ impl Task {
             hosts: &hosts,
             endpoints: &endpoints(&goal.desired),
             sync: goal.sync,
-            by_controllers: !goal.desired.controllers.is_empty(),
+            by_controllers: moved.map_or(!goal.desired.controllers.is_empty(), |it| it.has_controllers()),
             permission,
             has_backlog,
         };

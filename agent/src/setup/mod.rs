@@ -45,6 +45,8 @@ pub enum SetupError {
     Elsewhere { host: HostName, address: IpAddr, own: String },
     #[error("{}", text!("only this shell's PATH leads to {program}, so the agent's service would find no Java. Link its folder into /opt, or set java_home in the cluster file", "只有这个 shell 的 PATH 能找到 {program}，agent 的服务找不到 Java。请把它的目录链接到 /opt 下，或在集群文件中设置 java_home", program = program.display()))]
     JavaOfShell { program: PathBuf },
+    #[error("{}", text!("nothing was written: systemd has no {unit}, which comes with the package. Build one with `make deb`, `make rpm` or `make tar`, and install it", "什么也没有写入：systemd 中没有 {unit}，它由安装包提供。请用 `make deb`、`make rpm` 或 `make tar` 构建安装包并安装"))]
+    NoUnit { unit: String },
     #[error(transparent)]
     File(#[from] FileError),
     #[error(transparent)]
@@ -161,12 +163,30 @@ pub fn make_folder_of(path: &Path) -> Result<(), SetupError> {
     }
 }
 
+/// Returns whether an agent with these settings belongs into its unit.
+fn has_unit(settings: &Settings, config: &Path) -> bool {
+    systemd::is_booted() && accounts::is_root() && config == settings.names.settings()
+}
+
+/// Refuses a program that was installed without its units, as by `cargo install`.
+///
+/// # Errors
+/// systemd would have to run the agent, and lacks its unit.
+pub async fn require_unit(settings: &Settings, config: &Path) -> Result<(), SetupError> {
+    let unit = settings.names.agent_unit();
+    if has_unit(settings, config) && systemd::lacks_unit(&unit).await {
+        Err(SetupError::NoUnit { unit })
+    } else {
+        Ok(())
+    }
+}
+
 /// Starts the agent's unit where systemd runs it with these settings. Returns whether it does.
 ///
 /// # Errors
 /// systemd does not start it.
 pub async fn start(settings: &Settings, config: &Path, is_changed: bool) -> Result<bool, SupervisorError> {
-    let has_unit = systemd::is_booted() && accounts::is_root() && config == settings.names.settings();
+    let has_unit = has_unit(settings, config);
     if has_unit {
         systemd::start_agent(&settings.names.agent_unit(), is_changed).await?;
     }

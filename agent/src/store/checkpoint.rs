@@ -41,6 +41,18 @@ pub(super) fn advance(store: &Path) -> io::Result<()> {
     untrusted::open_or_make(&store.join("checkpoint"), OFlags::WRONLY, 0o640)?.write_all_at(&sure.to_be_bytes(), 0)
 }
 
+/// Sets `confirmPhyOffset`, the fifth number, up to which a broker with controllers trusts its queues (5.1.1-5.5.0).
+///
+/// # Errors
+/// The file cannot be written.
+pub(super) fn confirm(store: &Path, offset: u64) -> io::Result<()> {
+    if times(store)?.is_none() {
+        return Ok(());
+    }
+    let file = untrusted::open_or_make(&store.join("checkpoint"), OFlags::WRONLY, 0o640)?;
+    file.write_all_at(&offset.to_be_bytes(), 32).and_then(|()| file.sync_all())
+}
+
 #[cfg(test)]
 #[allow(clippy::unwrap_used)]
 mod tests {

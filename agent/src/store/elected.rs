@@ -1,12 +1,24 @@
-//! Syncs files to disk that a broker in controller mode needs to start. RocketMQ writes them once and never syncs them
-//! (`MixAll.string2File`, 5.1.1-5.5.0). A power loss within half a minute would leave them empty.
+//! The files that a broker in controller mode needs to start. A conversion writes and removes them. The agent also syncs
+//! them to disk, which RocketMQ never does (`MixAll.string2File`, 5.1.1-5.5.0). A power loss within half a minute would
+//! leave them empty.
 
-use crate::host::{accounts::Account, unprivileged, untrusted};
-use rocketmq_agent_domain::desired::{Desired, launch::StoreFormat};
+use super::{
+    checkpoint,
+    commit_log::{Files, boundary},
+};
+use crate::{
+    host::{accounts::Account, files, unprivileged, untrusted},
+    rocketmq::remoting::Epoch,
+};
+use rocketmq_agent_domain::desired::{
+    Desired,
+    launch::{StoreFormat, StoreIdentity},
+};
+use rustix::fs::OFlags;
 use std::{
     collections::BTreeMap,
-    io,
-    path::PathBuf,
+    fs, io,
+    path::{Path, PathBuf},
     sync::Arc,
     time::{Duration, SystemTime},
 };
@@ -14,7 +26,11 @@ use tokio::{sync::watch, time};
 
 /// The broker's identity among the controllers, and the offset at which each master began (`BrokerMetadata`,
 /// `EpochFileCache`).
-const FILES: [&str; 2] = ["brokerIdentity", "epochFileCheckpoint"];
+const FILES: [&str; 2] = [IDENTITY, EPOCHS];
+const IDENTITY: &str = "brokerIdentity";
+pub(super) const EPOCHS: &str = "epochFileCheckpoint";
+/// A converted broker builds its queues again over so many bytes at the end of its log.
+const REBUILT: u64 = 1 << 20;
 /// Pause between two checks.
 const LOOK: Duration = Duration::from_secs(1);
 /// Longest wait for a slow disk.
@@ -22,6 +38,69 @@ const LONGEST: Duration = Duration::from_secs(30);
 
 /// The modification time of each file that is already on disk.
 type Written = BTreeMap<PathBuf, SystemTime>;
+
+/// Returns the id under which the controllers know a store. Call it as the store's account, like the next functions.
+///
+/// # Errors
+/// The file cannot be read.
+pub fn id(store: &Path) -> io::Result<Option<u64>> {
+    let text = untrusted::if_there(untrusted::read(&store.join(IDENTITY), 4096))?.unwrap_or_default();
+    Ok(String::from_utf8_lossy(&text).trim().split('#').nth(2).and_then(|id| id.parse().ok()))
+}
+
+/// Returns whether a broker with controllers has run on a store, or is about to.
+pub fn has_epochs(store: &Path) -> bool {
+    store.join(EPOCHS).exists()
+}
+
+/// Removes the id, so that the broker joins its group as a new member.
+///
+/// # Errors
+/// A file cannot be removed.
+pub fn forget_id(store: &Path) -> io::Result<()> {
+    remove(store, &[IDENTITY, "brokerIdentity.bak", "brokerIdentity-temp"])
+}
+
+/// Gives a store these epochs. A slave keeps its log as far as it shares an epoch with its master. Without one it never
+/// replicates (`AutoSwitchHAClient.doTruncate`, 5.1.1-5.5.0).
+///
+/// # Errors
+/// A file cannot be read or written.
+pub fn set_epochs(store: &StoreIdentity, epochs: &[Epoch]) -> anyhow::Result<()> {
+    let root = &store.root;
+    if !has_epochs(root) && !root.join("abort").exists() {
+        // The broker builds its queues from the confirmed offset on, and a placed one has never recorded that.
+        let log = Files::open(&store.commit_log)?;
+        let near_end = log.end()?.saturating_sub(REBUILT).max(log.min().unwrap_or_default());
+        checkpoint::confirm(root, boundary(&log, near_end)?)?;
+    }
+    // The second line is a checksum, and 0 stands for none (`CheckpointFile.read`).
+    let lines: String = epochs.iter().map(|it| format!("{}-{}\n", it.epoch, it.start_offset)).collect();
+    remove(root, &["epochFileCheckpoint.bak"])?;
+    Ok(files::write_file(&root.join(EPOCHS), format!("{}\n0\n{lines}", epochs.len()).as_bytes(), 0o640, None)?)
+}
+
+/// Makes a member's store that of a master or a slave. Its queues may end at the confirmed offset, and only a recovery
+/// from an unclean end builds the rest.
+///
+/// # Errors
+/// A file cannot be written or removed.
+pub fn leave(store: &Path) -> io::Result<()> {
+    if !FILES.iter().any(|name| store.join(name).exists()) {
+        return Ok(());
+    }
+    untrusted::open_or_make(&store.join("abort"), OFlags::WRONLY, 0o640)?.sync_all()?;
+    forget_id(store)?;
+    remove(store, &["epochFileCheckpoint.bak", EPOCHS])
+}
+
+fn remove(store: &Path, names: &[&str]) -> io::Result<()> {
+    let mut has_removed = false;
+    for name in names {
+        has_removed |= untrusted::if_there(fs::remove_file(store.join(name)))?.is_some();
+    }
+    if has_removed { fs::File::open(store)?.sync_all() } else { Ok(()) }
+}
 
 /// Starts to sync these files of all brokers on this host, for as long as the agent runs.
 pub fn spawn(mut desired: watch::Receiver<Arc<Desired>>, account: Option<Account>) {
@@ -67,7 +146,7 @@ fn sync(roots: &[PathBuf], mut written: Written) -> io::Result<Written> {
             }
         }
         if is_new {
-            std::fs::File::open(root)?.sync_all()?;
+            fs::File::open(root)?.sync_all()?;
         }
     }
     Ok(written)

@@ -144,6 +144,16 @@ pub fn take_over(launch: &Launch, account: Option<Account>) -> Result<(), FileEr
     Ok(())
 }
 
+/// Deletes the copies of a slave that becomes a member. Nothing renews them, and a later promotion would bring deleted
+/// topics back.
+///
+/// # Errors
+/// A file cannot be removed.
+pub fn forget(launch: &Launch) -> io::Result<()> {
+    let folder = launch.directory.join("master-tables");
+    TABLES.iter().try_for_each(|table| untrusted::if_there(std::fs::remove_file(folder.join(table.file))).map(drop))
+}
+
 fn merge(table: &Table, path: &Path, of_master: Option<Value>, queues: &Path) -> Result<(), FileError> {
     let failed = files::failed(files::Doing::Read, path);
     let text = untrusted::if_there(untrusted::read(path, LONGEST)).map_err(&failed)?;

@@ -28,7 +28,7 @@ pub fn order(launch: &Launch, rewind: Rewind) -> Result<(), StoreError> {
 
 /// Returns whether a master's consumers may hold offsets of messages that its log has lost.
 pub fn is_pending(launch: &Launch) -> bool {
-    launch.role == Role::Master && note(launch).read().is_ok_and(|note| note.is_some_and(|it| it.is_fence()))
+    launch.role != Role::Slave && note(launch).read().is_ok_and(|note| note.is_some_and(|it| it.is_fence()))
 }
 
 /// Returns the warning for a master that takes sends although its consumers are not moved back.

@@ -1,6 +1,6 @@
 //! Inspects a broker's store without changing it.
 
-use super::{checkpoint, mark, offsets};
+use super::{checkpoint, elected, mark, offsets};
 use crate::{
     host::{
         accounts::Account,
@@ -78,6 +78,7 @@ fn look(mark: Option<StoreMark>, identity: &StoreIdentity, account: Option<Accou
         logs: logs(&identity.root)?,
         identity: files::read(&identity.root.join("brokerIdentity"))?
             .map(|bytes| String::from_utf8_lossy(&bytes).into_owned()),
+        has_epochs: files::read(&identity.root.join(elected::EPOCHS))?.is_some(),
         has_consume_queues: has_queues(&identity.root)?,
         strangers: match account.map(|account| owners::strangers(&identity.root, account)) {
             Some(Ok(found)) => found.map(|found| found.to_string()),

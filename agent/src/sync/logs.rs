@@ -34,7 +34,7 @@ use axum::http::StatusCode;
 use bytes::Bytes;
 use rocketmq_agent_domain::{
     admission::rewind::Rewind,
-    desired::{Desired, ExpectedBroker, Instance, launch::StoreFormat},
+    desired::{Desired, ExpectedBroker, Instance},
     language::Text,
     placement::timeline::FIRST,
     rocketmq::commit_log::{Extent, WINDOW, frame},
@@ -129,8 +129,7 @@ impl Logs {
         let desired = self.desired.borrow();
         let is_it = |it: &&Instance| {
             let store = it.launch.store.as_ref();
-            store.is_some_and(|store| store.broker.as_str() == group && store.format == StoreFormat::Plain)
-                && it.launch.partners.contains(from)
+            store.is_some_and(|store| store.broker.as_str() == group) && it.launch.partners.contains(from)
         };
         let found = desired.instances.iter().find(is_it).cloned();
         found.ok_or_else(|| {

@@ -43,6 +43,8 @@ pub enum Action {
     AddHost,
     Replace,
     Rebuild,
+    /// To the mode `controller`, or back from it.
+    Convert,
 }
 
 use Action::*;
@@ -66,7 +68,7 @@ const FAULTS: [(Action, u32); 15] = [
     (CutFile, 1),
 ];
 /// Those that take minutes are rare.
-const OPERATIONS: [(Action, u32); 15] = [
+const OPERATIONS: [(Action, u32); 16] = [
     (Attend, 12),
     (Switchover, 8),
     (Rebalance, 4),
@@ -82,6 +84,7 @@ const OPERATIONS: [(Action, u32); 15] = [
     (AddHost, 1),
     (Replace, 1),
     (Rebuild, 1),
+    (Convert, 6),
 ];
 
 impl Action {
@@ -214,6 +217,12 @@ impl Shape {
             if steps.len() < wanted && steps.iter().filter(overlaps).count() < 3 && !steps.iter().any(clashes) {
                 steps.push(new);
             }
+        }
+        if steps.iter().any(|it| it.action == Convert) {
+            // It takes minutes, and the faults may meet any of its steps.
+            let later = random.u64(20..180);
+            steps.iter_mut().filter(|it| it.action.is_fault()).for_each(|it| it.at += later);
+            steps.iter_mut().filter(|it| it.action == Convert).for_each(|it| it.at = 0);
         }
         steps.sort_by_key(|step| step.at);
         steps

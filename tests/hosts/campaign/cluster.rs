@@ -66,9 +66,11 @@ impl Cluster {
             "witness" => (3, 2),
             _ => (2, 2),
         };
-        let of_pairs = [OlderCopy, EmptiedStore, FlippedBit, CutFile, Switchover, Rebalance, Resync];
+        let has_controllers = ["controller", "witness"].contains(&self.mode);
+        let of_members = [OlderCopy, EmptiedStore, FlippedBit, CutFile, Switchover, Rebalance, Resync];
         let lacks = [
-            (!self.is_paired(), &of_pairs[..]),
+            (!self.is_paired() && !has_controllers, &of_members[..]),
+            (self.mode != "witness", &[Convert]),
             (!self.is_paired() || self.mode == "strict", &[AddGroup, AddHost, Replace, Rebuild]),
             (hosts == 1, &[Partition, OneWay, Port, Blackout, Drain]),
             (!self.has_small_files, &[FlippedBit, CutFile]),
@@ -81,7 +83,7 @@ impl Cluster {
         Shape {
             hosts: ["vm1", "vm2", "vm3"][..hosts].to_vec(),
             groups: ["broker-a", "broker-b"][..groups].to_vec(),
-            has_controllers: ["controller", "witness"].contains(&self.mode),
+            has_controllers,
             without: lacks.iter().filter(|it| it.0).flat_map(|it| it.1.iter().copied()).collect(),
         }
     }

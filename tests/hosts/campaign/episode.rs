@@ -30,7 +30,7 @@ const RECOVERY: Duration = Duration::from_secs(420);
 /// Hand-written units have nobody to wait for.
 const RECOVERY_BY_HAND: Duration = Duration::from_secs(100);
 /// Findings that leave the cluster ready although it is not whole.
-const UNFINISHED: [&str; 4] = ["resending", "messages-set-aside", "sync-lowered", "drained"];
+const UNFINISHED: [&str; 5] = ["resending", "messages-set-aside", "sync-lowered", "drained", "half-converted"];
 
 /// A cluster under load.
 pub struct Run<'l> {

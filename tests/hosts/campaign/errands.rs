@@ -37,8 +37,9 @@ pub fn opening(lab: &mut Lab, recorder: &Recorder, step: &Step) -> Errand {
         Action::Restart => format!("restart {target} --wait"),
         Action::Resync => {
             let is_slave = |it: &serde_json::Value| it["instance"] == **target && it["role"] == "slave";
-            let here = instances(&recorder.report(host), host).any(is_slave);
-            return (if here { host } else { other }, format!("resync {target} --yes --wait"));
+            let mut hosts = [host].into_iter().chain(lab.vms.iter().map(|vm| vm.name));
+            let host = hosts.find(|host| instances(&recorder.report(host), host).any(is_slave)).unwrap_or(other);
+            return (host, format!("resync {target} --yes --wait"));
         }
         Action::RollOut => apply(swapped(&vm.read(FILE), "\"256M\"", "\"264M\""), " --wait"),
         Action::Trial => {
@@ -52,6 +53,10 @@ pub fn opening(lab: &mut Lab, recorder: &Recorder, step: &Step) -> Errand {
             lab.vms.iter().for_each(|vm| vm.copy_in(&zip("5.5.1"), "opt/next.zip"));
             "upgrade 5.5.1 --source /opt/next.zip --observe 5s --yes".to_owned()
         }
+        Action::Convert if vm.read(FILE).contains("mode = \"controller\"") => {
+            "cluster convert 2m-2s-sync --yes".to_owned()
+        }
+        Action::Convert => "cluster convert controller --yes".to_owned(),
         Action::AddHost => "host add vm3 --address 10.77.0.3 --yes".to_owned(),
         Action::Replace => return (other, format!("host replace {host} vm3 --address 10.77.0.3 --yes")),
         Action::Rebuild => {

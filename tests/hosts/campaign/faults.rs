@@ -53,7 +53,7 @@ pub fn succeeds(vm: &Vm, command: &[&str]) -> bool {
 pub fn cut_power(vm: &mut Vm) -> bool {
     let was_up = vm.init().is_some();
     if vm.is_on() {
-        vm.power_off();
+        vm.vanish();
     }
     was_up
 }

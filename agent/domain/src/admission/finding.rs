@@ -33,6 +33,17 @@ findings! {
         "run `rocketmq-agent explain` on {host} to see why. If that host is lost: `rocketmq-agent group promote {instance} --accept-stale`"
         => "它的组从主机 {host} 上的存储继续，而那里还没有主节点‹：{why}›",
         "查看原因：在 {host} 上运行 `rocketmq-agent explain`。如果那台主机已经丢失：`rocketmq-agent group promote {instance} --accept-stale`";
+    WAITS_FOR_CONTROLLERS: "waits-for-controllers",
+        "it waits for the controllers: {why}", "start the hosts of the controllers"
+        => "它在等待 controller：{why}", "启动 controller 所在的主机";
+    WAITS_TO_LEAVE_SET: "waits-for-election",
+        "it may lack messages, and the controllers still count it as in sync", "wait: its master reports the change within a minute"
+        => "它可能缺少消息，而 controller 仍然认为它是同步的", "等待：它的主节点会在一分钟内报告变化";
+    WAITS_FOR_ELECTION: "waits-for-election",
+        "its group has no master, and the member on {hosts} may have messages that it lacks",
+        "start {hosts}. If it is lost: `rocketmq-agent group promote {instance}`"
+        => "它的组没有主节点，而 {hosts} 上的成员可能有它缺少的消息",
+        "启动 {hosts}。如果它已经丢失：`rocketmq-agent group promote {instance}`";
     PROMOTED: "promoted",
         "it was promoted to master of its group and accepts sends from {time} on; consumers that are ahead of it move back first",
         ""

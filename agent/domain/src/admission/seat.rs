@@ -49,7 +49,8 @@ pub fn replaced(entry: &Entry, host: &HostName, instance: &InstanceName) -> Opti
 fn superseded(before: &Placement, newest: &Entry, instance: &InstanceName) -> Option<Cause> {
     let after = newest.document().placement();
     let group = &before.brokers.iter().find(|seat| seat.instance() == *instance)?.group;
-    let master = after.master(group).filter(|_| after.timeline(group) > before.timeline(group))?;
+    let timeline = after.timelines.get(group).filter(|it| it.number > before.timeline(group))?;
+    let master = after.master(group).or(after.is_elected(group).then_some(&timeline.from))?;
     Some(finding::SUPERSEDED.with(&[("master", master), ("generation", &newest.mark().generation)]))
 }
 

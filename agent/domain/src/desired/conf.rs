@@ -57,6 +57,8 @@ pub fn least_in_sync(members: usize) -> usize {
 /// The other instances that a broker must know.
 #[derive(Debug)]
 pub struct Others<'o> {
+    /// The mode of its group.
+    pub mode: Mode,
     pub namesrvs: &'o [SocketAddr],
     pub controllers: &'o [SocketAddr],
     /// All members of a group that elects its master, with their numbers and the addresses at which they reach each
@@ -84,14 +86,14 @@ pub fn broker(
         ("storePathCommitLog", folders.commit_log().display().to_string()),
     ];
     if !seat.elected {
-        let role = broker_role(topology.mode, seat.role());
+        let role = broker_role(others.mode, seat.role());
         lines.splice(2..2, [("brokerId", seat.broker_id.to_string()), ("brokerRole", role.to_owned())]);
     }
     let version = topology.version_of(&seat.group);
-    if version >= Version::new(5, 1, 1) && !topology.mode.is_raft() {
+    if version >= Version::new(5, 1, 1) && !others.mode.is_raft() {
         lines.push(("haListenPort", seat.ha_port().to_string()));
     }
-    let waits = topology.mode.waits_for_slave() && version.is_5();
+    let waits = others.mode.waits_for_slave() && version.is_5();
     if waits || topology.acting {
         lines.push(("totalReplicas", topology.members.to_string()));
     }
@@ -104,13 +106,13 @@ pub fn broker(
         let period = ("registerNameServerPeriod", "10000".to_owned());
         lines.extend([(ACTING, "true".to_owned()), ("timerWheelEnable", "true".to_owned()), period]);
     }
-    if topology.mode.has_controllers() {
+    if others.mode.has_controllers() {
         lines.extend(in_controller_mode(others));
     }
-    if topology.mode.is_raft() {
+    if others.mode.is_raft() {
         lines.extend(in_dledger_mode(seat, others));
     }
-    if topology.mode.has_slaves() || topology.mode.is_elected() {
+    if others.mode.has_slaves() || others.mode.is_elected() {
         // Without this key nothing can be read while the master is down (PullMessageProcessor).
         lines.push(("slaveReadEnable", "true".to_owned()));
     }

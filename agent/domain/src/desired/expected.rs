@@ -60,6 +60,10 @@ pub struct ExpectedBroker {
     pub elections: Option<Elections>,
     /// The group is about to leave the cluster, and accepts no messages.
     pub is_retiring: bool,
+    /// Its group changes its mode now, and accepts no messages.
+    pub is_converting: bool,
+    /// A conversion of its cluster has begun and not ended.
+    pub is_half_converted: bool,
     /// The groups whose topics a new master needs before it accepts messages; empty if the file names none.
     pub topics_from: Vec<BrokerName>,
     /// A slave that lags by no more than this counts as in sync.
@@ -71,7 +75,7 @@ pub struct ExpectedBroker {
     /// What a sync master does without its slave. `None` for other brokers, and for releases that cannot change this
     /// online.
     pub replicas: Option<SyncPolicy>,
-    /// It starts with SYNC_FLUSH, and the agent switches a master online. `config` does not have these lines.
+    /// It starts with SYNC_FLUSH, and the agent switches a placed master online. `config` does not have these lines.
     pub manages_flush: bool,
     /// The expected values of the keys that a broker takes without a restart.
     pub live: Live,
@@ -95,6 +99,11 @@ impl ExpectedBroker {
 
     fn is_set(&self, key: &str, value: &str) -> bool {
         self.config.get(key).is_some_and(|set| set.eq_ignore_ascii_case(value))
+    }
+
+    /// Returns whether controllers elect the master of its group.
+    pub fn has_controllers(&self) -> bool {
+        self.elections.as_ref().is_some_and(|elections| elections.by_controllers)
     }
 
     pub fn others(&self) -> Vec<&Partner> {
@@ -168,7 +177,9 @@ pub(super) fn broker(
         }
         false => (others, None),
     };
-    let sync = topology.mode.waits_for_slave();
+    let sync = placement.mode_of(topology, seat).waits_for_slave();
+    // RocketMQ lets the last member of such a group acknowledge alone, and tells nobody before.
+    let may_be_alone = elections.as_ref().is_some_and(|it| it.by_controllers && it.least == 1);
     let version = topology.version_of(&seat.group);
     let is_told = sync && seat.role() == Role::Master && version.is_5();
     // Values with a secret key are not compared. If the key is wrong, the broker rejects it.
@@ -183,12 +194,14 @@ pub(super) fn broker(
         timeline: placement.timelines.get(&seat.group).cloned(),
         elections,
         is_retiring: placement.retiring.contains_key(&seat.group),
+        is_converting: placement.turn().is_some_and(|(group, _)| *group == seat.group),
+        is_half_converted: placement.conversion.is_some(),
         topics_from: named.map(|named| named.topics_from.clone()).unwrap_or_default(),
         max_lag: topology.max_lag,
         sync,
         in_sync: topology.in_sync,
         replicas: is_told.then_some(topology.sync),
-        manages_flush: sync && flush::is_left_open(&config),
+        manages_flush: (sync || may_be_alone) && flush::is_left_open(&config),
         live: live(version, &config),
         unnamed: unnamed(version, &config),
         config,

@@ -96,8 +96,8 @@ pub struct Launch {
     /// The slaves whose consumer offsets a master takes over at its start if they are newer.
     #[serde(default, with = "one_or_more")]
     pub offsets_of: Vec<SocketAddr>,
-    /// The hosts of the members that it replicates with: a slave's master, or a master's slaves. The commit logs are
-    /// compared before this instance starts. Empty if the placement names no master and slave for the group.
+    /// The hosts of the members that it replicates with: a slave's master, a master's slaves, or in the mode
+    /// `controller` all others. The commit logs are compared before this instance starts.
     #[serde(default, with = "one_or_more", rename = "partner")]
     pub partners: Vec<HostName>,
     /// Every TCP port that the process listens on, its own port first. A NameServer with a controller inside has the

@@ -134,7 +134,8 @@ fn broker(site: &Site<'_>, seat: &BrokerSeat, settings: &JvmSettings) -> Part {
         true => expected::members(topology, placement, seat).map(|(id, it)| (id, it.ha_address)).collect(),
         false => Vec::new(),
     };
-    let others = conf::Others { namesrvs: &site.namesrvs, controllers: &site.controllers, members: &members };
+    let mode = placement.mode_of(topology, seat);
+    let others = conf::Others { mode, namesrvs: &site.namesrvs, controllers: &site.controllers, members: &members };
     let folders = site.folders(&seat.instance(), seat.role(), settings);
     let lines = conf::broker(topology, seat, site.host, &folders, &others, settings);
     let expected = expected::broker(topology, placement, seat, site.host, &lines);

@@ -166,6 +166,7 @@ impl<'t> Site<'t> {
         let log = if role.is_jar() { folders.logs() } else { folders.rocketmq_logs() }.join(names(role).1);
         let of_store = |name| folders.rocketmq_logs().join(name);
         let is_broker = broker.is_some();
+        let compared = broker.iter().filter(|_| !self.topology.mode.is_raft());
         Launch {
             instance: part.name.clone(),
             role,
@@ -178,7 +179,7 @@ impl<'t> Site<'t> {
             store: broker.map(|broker| self.store(broker, folders)),
             service: Some(self.service(part)),
             offsets_of: broker.iter().flat_map(|broker| broker.slaves()).map(|slave| slave.address).collect(),
-            partners: broker.iter().flat_map(|broker| &broker.partners).map(|partner| partner.host.clone()).collect(),
+            partners: compared.flat_map(|broker| broker.others()).map(|partner| partner.host.clone()).collect(),
             ports: part.ports.clone(),
             stop_deadline: if is_broker { BROKER_STOP } else { NAMESRV_STOP },
             limits: Limits::default(),
@@ -193,7 +194,7 @@ impl<'t> Site<'t> {
             mode if mode.is_raft() => {
                 (folders.store().join(format!("dledger-{self_id}")).join("data"), StoreFormat::Dledger { self_id })
             }
-            mode if mode.has_controllers() => (folders.commit_log(), StoreFormat::Epochs),
+            _ if broker.has_controllers() => (folders.commit_log(), StoreFormat::Epochs),
             _ => (folders.commit_log(), StoreFormat::Plain),
         };
         let (cluster, group) = (broker.cluster.clone(), broker.group.clone());

@@ -3,7 +3,7 @@
 use super::{
     cluster::ClusterReport,
     facts::ServiceFacts,
-    finding::{DRAIN_OVERDUE, DRAINED, FENCE_PENDING, GROUP_LEAVES, NEW_MASTER, READ_ONLY},
+    finding::{DRAIN_OVERDUE, DRAINED, FENCE_PENDING, GROUP_LEAVES, HALF_CONVERTED, NEW_MASTER, READ_ONLY},
     report::{HostReport, InstanceReport, State},
 };
 use crate::{
@@ -27,6 +27,7 @@ pub fn judge(
         let overdue = until.filter(|_| drained.until < Some(now));
         report.warnings.extend(overdue.map(|until| DRAIN_OVERDUE.with(&[("until", &until)])));
         if let Some(ServiceFacts::Broker(facts)) = facts.filter(|_| report.role == Role::Master && report.answers)
+            && instance.launch.role == Role::Master
             && facts.permission != Some(4)
         {
             report.warnings.push(FENCE_PENDING.with(&[]));
@@ -34,6 +35,9 @@ pub fn judge(
     }
     if instance.broker.as_ref().is_some_and(|broker| broker.is_retiring) {
         leaves(report);
+    }
+    if report.role == Role::Master && instance.broker.as_ref().is_some_and(|broker| broker.is_half_converted) {
+        report.warnings.push(HALF_CONVERTED.with(&[]));
     }
 }
 

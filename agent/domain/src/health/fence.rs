@@ -30,7 +30,7 @@ const LONGEST_WAIT: Duration = Duration::from_secs(120);
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum Fence {
-    /// It or its slave restarts or stops, or it hands its group over.
+    /// It or its slave restarts or stops, it hands its group over, or its group changes its mode.
     Restart,
     HostDrain,
     /// Its group leaves the cluster.
@@ -122,15 +122,15 @@ pub fn reasons(instance: &Instance, facts: Facts, process: Process) -> Fences {
     let (is_master, may_lead) = (instance.launch.role == Role::Master, instance.launch.role != Role::Slave);
     let is_held = facts.hold.is_some_and(|hold| hold == Hold::Throughout || !process.is_able);
     let all = [
-        (Fence::Restart, may_lead && is_held),
+        (Fence::Restart, may_lead && (is_held || broker.is_converting)),
         (Fence::HostDrain, is_master && facts.is_host_drained),
-        (Fence::Retiring, is_master && broker.is_retiring),
+        (Fence::Retiring, may_lead && broker.is_retiring),
         (Fence::New, is_master && facts.is_new),
         (Fence::DiskFull, facts.is_disk_full),
         (Fence::LogGap, process.has_gap),
         (Fence::Promoted, is_master && facts.is_promoted && !(process.has_settled && process.is_able)),
         (Fence::CutOff, may_lead && process.is_cut_off),
-        (Fence::Unverified, is_master && facts.is_unverified),
+        (Fence::Unverified, may_lead && facts.is_unverified),
     ];
     all.into_iter().filter_map(|(fence, holds)| holds.then_some(fence)).collect()
 }

@@ -4,8 +4,8 @@ use crate::messages::findings;
 
 /// What to do about a store of another mode, in both languages.
 const BACK: [&str; 2] = [
-    "set cluster.mode back: RocketMQ cannot convert a store to another mode. To change the mode, create new groups, let consumers finish the old ones, then remove those",
-    "把 cluster.mode 改回来：RocketMQ 不能把存储从一种模式转到另一种；要换模式，就建立新的组，让消费者消费完旧的组，再撤掉旧的",
+    "set cluster.mode back. `rocketmq-agent cluster convert` changes between the modes with slaves and controller. For other modes, create new groups, let consumers finish the old ones, then remove those",
+    "把 cluster.mode 改回来。`rocketmq-agent cluster convert` 在带从节点的模式和 controller 之间转换；要换成其他模式，就建立新的组，让消费者消费完旧的组，再撤掉旧的",
 ];
 
 findings! {

@@ -104,6 +104,8 @@ pub struct StoreState {
     pub logs: Vec<String>,
     /// The text of `brokerIdentity`: the identity under which the controllers know the broker.
     pub identity: Option<String>,
+    /// `epochFileCheckpoint` exists: the offsets at which the masters of a group with controllers began.
+    pub has_epochs: bool,
     /// Consume queues exist; they point into a commit log.
     pub has_consume_queues: bool,
     /// Files in it that belong to another account than the broker's: their number, an example and the owner, in words.

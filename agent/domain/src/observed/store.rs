@@ -6,6 +6,7 @@ use super::finding;
 use crate::{
     desired::launch::{StoreFormat, StoreIdentity},
     observed::StoreState,
+    placement::timeline::FIRST,
     vocabulary::Cause,
 };
 use std::fmt::Display;
@@ -23,8 +24,14 @@ pub enum StoreClaim {
 
 /// Judges a store for the broker that is about to start on it.
 pub fn judge_store(identity: &StoreIdentity, state: &StoreState) -> StoreClaim {
+    judge_store_in(FIRST, identity, state)
+}
+
+/// Does the same for a group in this timeline. Admission gives a store of an earlier one the group's present mode.
+pub fn judge_store_in(timeline: u64, identity: &StoreIdentity, state: &StoreState) -> StoreClaim {
+    let is_earlier = state.mark.as_ref().map_or(FIRST, |mark| mark.timeline) < timeline;
     let (root, wanted) = (identity.root.display(), identity.commit_log.display());
-    if let Some(cause) = other_format(identity, state) {
+    if let Some(cause) = other_format(identity, state, is_earlier) {
         return StoreClaim::Refused(cause);
     }
     if let Some(mark) = &state.mark {
@@ -70,7 +77,7 @@ pub fn judge_store(identity: &StoreIdentity, state: &StoreState) -> StoreClaim {
 
 /// Returns a cause if the store comes from another mode or another member, whose log this broker would not read. The
 /// broker would start a new log beside it, under the name of a member that has already promised and stored data.
-fn other_format(identity: &StoreIdentity, state: &StoreState) -> Option<Cause> {
+fn other_format(identity: &StoreIdentity, state: &StoreState, is_earlier: bool) -> Option<Cause> {
     let root = identity.root.display();
     let own = match &identity.format {
         StoreFormat::Plain | StoreFormat::Epochs => "commitlog".to_owned(),
@@ -85,7 +92,8 @@ fn other_format(identity: &StoreIdentity, state: &StoreState) -> Option<Cause> {
     // The broker writes this file at its first start in controller mode, before it stores anything (5.1.1-5.5.0
     // `BrokerMetadata`).
     match (&identity.format, &state.identity) {
-        (StoreFormat::Epochs, None) if state.has_commit_log => {
+        _ if is_earlier => None,
+        (StoreFormat::Epochs, None) if state.has_commit_log && !state.has_epochs => {
             Some(finding::NOT_OF_CONTROLLER_MODE.with(&[("store", &root)]))
         }
         (StoreFormat::Epochs, Some(text)) if text.trim().is_empty() => {

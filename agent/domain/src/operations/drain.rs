@@ -60,6 +60,7 @@ pub(super) fn is_fenced(master: &InstanceReport) -> bool {
 /// Waits until no client writes to the masters of a drained host, and no master waits for its slaves.
 pub(super) fn can_go(host: &HostName, facts: &Facts<'_>, memory: &mut Memory) -> Result<(), Pause> {
     let (placement, topology) = (facts.document.placement(), facts.topology);
+    facts.leads_nowhere(host)?;
     // All masters are watched at once, so that their times run side by side.
     let masters = placement.masters_on(host).map(|group| clients_have_left(group, host, is_fenced, facts, memory));
     masters.collect::<Vec<_>>().into_iter().collect::<Result<(), _>>()?;

@@ -36,6 +36,20 @@ findings! {
     WAITS_FOR_SLAVE: "operation-waits",
         "the master of {group} still waits for its slave on {host}", ""
         => "{group} 的主节点仍在等待 {host} 上的从节点", "";
+    STILL_MASTER: "operation-waits",
+        "{host} has the master of {group}", "run `rocketmq-agent group switchover {group}`"
+        => "{group} 的主节点在 {host} 上", "运行 `rocketmq-agent group switchover {group}`";
+    NOT_FOLLOWED: "operation-waits",
+        "not all members of {group} are in sync yet", ""
+        => "{group} 的成员还没有全部同步", "";
+    FENCED: "operation-waits",
+        "{group} takes no sends yet", ""
+        => "{group} 还不接收消息", "";
+    NOT_JOINED: "operation-waits",
+        "the agent on {host} does not answer, and {host} is to run a controller",
+        "start it; for a new host, `rocketmq-agent invite {host}` prints the command to run there"
+        => "{host} 上的 agent 没有回答，而 {host} 要运行 controller",
+        "启动它；对于新主机，`rocketmq-agent invite {host}` 会显示要在那里运行的命令";
     UNREAD: "operation-waits",
         "{found}", "start its consumers, or run `rocketmq-agent group remove {group} --leave-unread`"
         => "{found}（等待消费）", "启动它的消费者，或运行 `rocketmq-agent group remove {group} --leave-unread`";

@@ -2,6 +2,7 @@
 //! one. In: the committed file and placement. Out: the next ones, for one commit. Each host then carries out its own
 //! part. Pure.
 
+use super::conversion::{NotConverted, Shift};
 use crate::{
     cluster_file::{renamed, without_group},
     placement::{
@@ -27,6 +28,13 @@ pub enum Operation {
         to: Option<HostName>,
         /// The master's host is lost, so the new master does not wait for it.
         is_lost: bool,
+    },
+    /// A group with controllers has no master, and continues from a member that they would not elect.
+    FoundAnew {
+        group: BrokerName,
+        from: HostName,
+        /// A host that does not answer. The group does not wait for its messages.
+        lost: Option<HostName>,
     },
     /// A host takes the place of a lost one and gets its messages from the other members.
     Replace {
@@ -65,6 +73,8 @@ pub enum Operation {
     RemoveGroup { group: BrokerName },
     /// This side of a partition prevails over one with these timelines.
     Overrule { timelines: BTreeMap<BrokerName, Timeline> },
+    /// One commit of a conversion to another mode.
+    Convert(Shift),
 }
 
 /// Why an operation is not possible.
@@ -79,6 +89,9 @@ pub enum OperationError {
     /// The group cannot leave, or cannot stay.
     #[error(transparent)]
     NotRetired(#[from] NotRetired),
+    /// The cluster cannot get that mode.
+    #[error(transparent)]
+    NotConverted(#[from] NotConverted),
     /// A command cannot take the group out of this file.
     #[error("{}", text!("take {_0} out of the cluster file by hand, and apply the file", "请手工把 {_0} 从集群文件中去掉，然后应用该文件"))]
     ByHand(BrokerName),
@@ -112,7 +125,10 @@ impl Operation {
         if topology.layout == Layout::Role && moves_stores {
             return Err(OperationError::Layout);
         }
+        // An emergency ends the conversion's intent, so nobody else would give that group its senders back.
+        let placement = &if self.is_emergency() { placement.clone().with_turn(None) } else { placement.clone() };
         match self {
+            Self::Convert(shift) => Ok(shift.carried_out(text, topology, placement)?),
             Self::Drain { host, .. } if topology.host(host).is_none() => Err(OperationError::UnknownHost(host.clone())),
             Self::Drain { host, drained, force } => {
                 Ok((text.to_owned(), placement.drain(host, drained.clone(), *force)?))
@@ -130,6 +146,10 @@ impl Operation {
                 let next = placement.promote(group, to.as_ref(), *is_lost)?;
                 Ok((text.to_owned(), if *is_lost { with_heirs_undrained(placement, next) } else { next }))
             }
+            Self::FoundAnew { group, from, lost } => Ok((
+                text.to_owned(),
+                with_heirs_undrained(placement, placement.found_anew(group, from, lost.as_ref())?),
+            )),
             Self::Replace { lost, by, address, heirs } => {
                 let host = topology.host(lost).ok_or_else(|| OperationError::UnknownHost(lost.clone()))?;
                 if lost != by && topology.host(by).is_some() {

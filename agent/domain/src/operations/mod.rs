@@ -4,6 +4,7 @@
 //! the hosts' reports, and does its own part of the answer. No step is recorded that the state can tell.
 
 pub mod balance;
+pub mod conversion;
 mod drain;
 pub mod finding;
 pub mod import;

@@ -49,6 +49,7 @@ pub(super) fn step(aim: &Aim, facts: &Facts<'_>, memory: &mut Memory) -> Progres
             "{host} 上又有了 {group} 的主节点"
         )));
     }
+    facts.leads_nowhere(host)?;
     match aim {
         Aim::Replace { by, address, .. } => {
             let (lost, by, address) = (host.clone(), by.clone(), address.clone());

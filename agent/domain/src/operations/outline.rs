@@ -1,6 +1,7 @@
 //! The cluster file of a new cluster. In: what a person says of it. Out: a short commented file, with nothing in it that follows
 //! from the rest.
 
+use super::conversion::OLDEST;
 use crate::{
     language::Text,
     topology::{AGENT_PORT, CONTROLLER_PORT, MASTER_PORT, Mode, NAMESRV_PORT, SLAVE_PORT, SYNC_PORT},
@@ -85,6 +86,27 @@ fn ports(mode: Mode, offset: u16) -> String {
 /// Returns the mode for so many hosts, where nobody says another one.
 pub fn usual_mode(hosts: usize) -> Mode {
     if hosts > 1 { Mode::SyncSlaves } else { Mode::Single }
+}
+
+/// Returns what automatic failover costs a new cluster, and how one that could have it gets it.
+pub fn failover(mode: Mode, version: Version, hosts: usize) -> Option<Text> {
+    let cost = text!(
+        "a controller JVM on three hosts, and in groups of two each send waits for the disk",
+        "三台主机上各有一个 controller JVM，两个成员的组中每次发送都要等待磁盘"
+    );
+    if mode.has_controllers() {
+        return Some(text!(
+            "a lost master is replaced by itself. That costs {cost}",
+            "丢失的主节点会自动被接替。代价是：{cost}"
+        ));
+    }
+    let witness = if hosts < 3 { " --witness NAME=ADDRESS" } else { "" };
+    (mode.has_slaves() && version >= OLDEST).then(|| {
+        text!(
+            "a lost master needs a person. `rocketmq-agent cluster convert controller{witness}` adds automatic failover at any time. That costs {cost}",
+            "主节点丢失时需要人来处理。`rocketmq-agent cluster convert controller{witness}` 随时可以加上自动故障转移。代价是：{cost}"
+        )
+    })
 }
 
 /// Returns what a mode means, in a line.

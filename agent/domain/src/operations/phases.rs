@@ -5,7 +5,7 @@ use super::{
     step::{Edit, Facts, Memory, Order, Pause, Progress, Verb, given_up, not_ready},
 };
 use crate::{
-    health::{report::InstanceReport, turn::Phase},
+    health::{finding::STOPPED_WITH, report::InstanceReport, turn::Phase},
     placement::Placement,
     rollout::{self, InstanceRef},
     vocabulary::{Boot, BrokerName, HostName, Role},
@@ -75,6 +75,10 @@ fn in_turn(group: Option<&BrokerName>, verb: &Verb, facts: &Facts<'_>) -> Result
         let cause = match verb {
             Verb::Stop => {
                 finding::TURN.with(&[("instance", &first.instance), ("host", host), ("phase", &Phase::Stopping)])
+            }
+            // How it stopped is no news, and nobody has to start it by hand.
+            _ if first.is_held() || first.reasons.first().is_some_and(|it| STOPPED_WITH.is(it)) => {
+                finding::TURN.with(&[("instance", &first.instance), ("host", host), ("phase", &Phase::Starting)])
             }
             _ => not_ready(first, host),
         };

@@ -2,6 +2,7 @@
 //! others. An emergency ends them, and needs nothing of the lost host.
 
 use super::{
+    conversion::{self, Shift},
     membership::Operation,
     step::{Amendment, Edit},
     upgrade as upgrades,
@@ -18,7 +19,10 @@ use crate::{
 impl Operation {
     /// Returns whether it goes on without a lost master or host.
     pub fn is_emergency(&self) -> bool {
-        matches!(self, Self::Promote { is_lost: true, .. } | Self::Replace { .. } | Self::Overrule { .. })
+        matches!(
+            self,
+            Self::Promote { is_lost: true, .. } | Self::FoundAnew { .. } | Self::Replace { .. } | Self::Overrule { .. }
+        )
     }
 }
 
@@ -58,6 +62,10 @@ pub fn ending(document: &Document, intent: &Intent, why: &Text) -> Amendment {
             intents.extend(is_read.then(|| Intent { aim: Aim::Start(Some(group.clone())), ..intent.clone() }));
             Edit::Operation(Operation::Recommission { group: group.clone() })
         }
+        Aim::Convert(_) if placement.turn().is_some() => {
+            intents.extend(conversion::restart(placement, intent));
+            Edit::Operation(Operation::Convert(Shift::Turn(None)))
+        }
         Aim::Upgrade(upgrade) if upgrades::is_on_trial(upgrade, document) => Edit::Confirm,
         _ => Edit::Nothing,
     };
@@ -65,9 +73,12 @@ pub fn ending(document: &Document, intent: &Intent, why: &Text) -> Amendment {
 }
 
 /// Returns the intents after an edit that a person commits directly. After an emergency there are none, so that an older
-/// agent on the lost host can read the document.
+/// agent on the lost host can read the document. Only a group that a conversion has stopped is still started.
 pub fn intents_after(document: &Document, edit: &Edit) -> Vec<Intent> {
     let next = |intent: &Intent| match (edit, &intent.aim) {
+        (Edit::Operation(operation), Aim::Convert(_)) if operation.is_emergency() => {
+            conversion::restart(document.placement(), intent)
+        }
         (Edit::Operation(operation), _) if operation.is_emergency() => None,
         (Edit::Operation(Operation::Promote { group, .. }), aim) if aim.moves().iter().any(|it| it.0 == *group) => None,
         (Edit::Operation(Operation::Undrain { host }), Aim::RemoveHost { host: leaving, .. }) if host == leaving => {
@@ -95,12 +106,16 @@ pub struct OnTrial;
 pub fn trial_after(document: &Document, edit: &Edit) -> Result<Option<Trial>, OnTrial> {
     match edit {
         Edit::Confirm
-        | Edit::Operation(Operation::Promote { .. } | Operation::Replace { .. } | Operation::Overrule { .. }) => {
-            Ok(None)
-        }
-        Edit::Nothing | Edit::Operation(Operation::Undrain { .. } | Operation::Recommission { .. }) => {
-            Ok(document.trial())
-        }
+        | Edit::Operation(
+            Operation::Promote { .. }
+            | Operation::FoundAnew { .. }
+            | Operation::Replace { .. }
+            | Operation::Overrule { .. },
+        ) => Ok(None),
+        Edit::Nothing
+        | Edit::Operation(
+            Operation::Undrain { .. } | Operation::Recommission { .. } | Operation::Convert(Shift::Turn(None)),
+        ) => Ok(document.trial()),
         Edit::Operation(Operation::Drain { drained, .. }) if drained.is_ending() => Ok(document.trial()),
         _ => document.trial().map_or(Ok(None), |_| Err(OnTrial)),
     }

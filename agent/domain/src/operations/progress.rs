@@ -9,7 +9,7 @@ use crate::{
         Document,
         intent::{Aim, Intent, Move, Outcome},
     },
-    vocabulary::Role,
+    vocabulary::{BrokerName, Role},
 };
 
 /// Returns whether a group's master runs on this host, and takes sends as far as its promotion is concerned.
@@ -36,6 +36,14 @@ pub fn milestones(intent: &Intent, document: &Document, report: &ClusterReport) 
             let confirmed = at.map_or(0, |at| at + usize::from(document.trial().is_none()));
             let stays = |who: Text| text!("{who}: the new release stays", "{who}：新版本保留");
             lines.extend(stages.iter().take(confirmed).map(|stage| stays(stage.scope.in_words())));
+        }
+        Aim::Convert(mode) => {
+            let placement = document.placement();
+            let has_it = |group: &&BrokerName| {
+                placement.is_elected(group) == mode.is_elected() && placement.turn().is_none_or(|it| it.0 != **group)
+            };
+            let groups = placement.group_names().into_iter().filter(has_it);
+            lines.extend(groups.map(|group| text!("{group} runs in mode {mode}", "{group} 以 {mode} 模式运行")));
         }
         _ => {}
     }

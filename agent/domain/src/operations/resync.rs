@@ -13,9 +13,10 @@ use crate::{
 
 pub(super) fn step(resync: &Resync, facts: &Facts<'_>) -> Progress {
     let Resync { host, group, last, gives_up_from, is_at_once, waits } = resync;
-    let Some(master) = facts.document.placement().master(group).filter(|master| *master != host) else {
+    let master = facts.master(group)?;
+    if master == host {
         return Err(Pause::Failure(text!("{group} is no slave on {host}", "{group} 在 {host} 上不是从节点")));
-    };
+    }
     let slave = facts.instance(group.as_str(), host)?;
     if slave.resynced_at != *last {
         return if slave.answers { Ok(Edit::Nothing) } else { Err(not_ready(slave, host).into()) };

@@ -27,10 +27,11 @@ pub(super) fn step(
     memory: &mut Memory,
 ) -> Progress {
     let placement = facts.document.placement();
-    let Some(host) = placement.master(group).filter(|_| placement.retiring.contains_key(group)) else {
+    if !placement.retiring.contains_key(group) {
         return Err(Pause::Failure(text!("{group} is not being removed", "{group} 没有在移除中")));
-    };
+    }
     if !is_read {
+        let host = facts.master(group)?;
         let is_fenced = |master: &InstanceReport| master.fences.contains(&Fence::Retiring);
         clients_have_left(group, host, is_fenced, facts, memory)?;
         let master = facts.instance(group.as_str(), host)?;

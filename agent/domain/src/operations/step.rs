@@ -3,17 +3,19 @@
 //! of theirs. An agent that restarts forgets its [`Memory`], which only makes it wait longer.
 
 use super::{
-    drain, finding, membership::Operation, moves, phases, precedence, resync, retirement, running::Running, upgrade,
+    conversion, drain, finding, membership::Operation, moves, phases, precedence, resync, retirement, running::Running,
+    upgrade,
 };
 use crate::{
     health::{cluster::ClusterReport, quiescence::Puts, report::InstanceReport, turn::Phase},
     language::Text,
+    placement::Placement,
     register::document::{
         Document,
         intent::{Aim, Intent, Outcome},
     },
     topology::Topology,
-    vocabulary::{BrokerName, Cause, HostName, InstanceName, Timestamp},
+    vocabulary::{BrokerName, Cause, HostName, InstanceName, Role, Timestamp},
 };
 use serde::{Deserialize, Serialize};
 use std::{collections::BTreeMap, time::Duration};
@@ -220,6 +222,7 @@ fn of_intent(intent: &Intent, facts: &Facts<'_>, memory: &mut Memory) -> Progres
             return retirement::step(group, *leave_unread, *is_read, facts, memory);
         }
         Aim::Resync(it) => return resync::step(it, facts),
+        Aim::Convert(mode) => return conversion::step(*mode, facts, memory),
         Aim::Upgrade(it) => return upgrade::step(it, facts, memory),
     };
     match (memory.lasts("runs", true, PATIENCE, facts.now), progress) {
@@ -242,6 +245,32 @@ impl<'f> Facts<'f> {
         let found = self.report.instance(name, host).filter(|_| is_current);
         found.ok_or_else(|| finding::OTHER_FILE.with(&[("host", host)]))
     }
+
+    /// Returns the host of a group's master, placed or elected.
+    pub(super) fn master(&self, group: &'f BrokerName) -> Result<&'f HostName, Cause> {
+        let placement = self.document.placement();
+        let found = placement.master(group).or_else(|| elected_master(placement, self.report, group));
+        found.ok_or_else(|| finding::NO_MASTER.with(&[("group", group)]))
+    }
+
+    /// Waits until the controllers have elected the masters of a host's groups on other hosts.
+    pub(super) fn leads_nowhere(&self, host: &'f HostName) -> Result<(), Cause> {
+        let mut groups = self.document.placement().brokers_on(host).filter(|it| it.elected).map(|it| &it.group);
+        groups.try_for_each(|group| match self.master(group)? == host {
+            true => Err(finding::STILL_MASTER.with(&[("group", group), ("host", host)])),
+            false => Ok(()),
+        })
+    }
+}
+
+/// Returns the host of the member that reports itself as the master of a group.
+pub fn elected_master<'p>(
+    placement: &'p Placement,
+    report: &ClusterReport,
+    group: &'p BrokerName,
+) -> Option<&'p HostName> {
+    let leads = |host: &&HostName| report.instance(group.as_str(), host).is_some_and(|it| it.role == Role::Master);
+    placement.members(group).map(|seat| &seat.host).find(leads)
 }
 
 /// Returns why an instance is not ready.

@@ -41,9 +41,11 @@ pub enum NotDrained {
     /// Another host is drained, so there might be no master left for sends.
     #[error("{}", text!("{_0} is drained already: undrain it first, or drain a second host with `host drain --force`", "{_0} 已在维护中：请先结束它的维护，或用 `host drain --force` 再维护一台主机"))]
     Another(HostName),
-    /// The groups elect their masters, so a drain has nothing to do.
+    /// The groups of DLedger elect their masters, so a drain has nothing to do.
     #[error("{}", text!("the groups of this cluster elect their masters: switch the host off, and another member takes over", "这个集群的组自己选举主节点：关闭主机即可，另一个成员会接替"))]
     Elected,
+    #[error("{}", text!("the cluster is half converted: finish with `rocketmq-agent cluster convert MODE` first", "集群只转换了一部分：请先用 `rocketmq-agent cluster convert MODE` 完成转换"))]
+    HalfConverted,
     /// The host is not drained.
     #[error("{}", text!("{_0} is not drained", "{_0} 不在维护中"))]
     Serves(HostName),
@@ -53,9 +55,12 @@ impl Placement {
     /// Drains a host.
     ///
     /// # Errors
-    /// Another host is drained and this is not forced, or the groups elect their masters.
+    /// Another host is drained and this is not forced, the groups are those of DLedger, or the cluster is half converted.
     pub fn drain(&self, host: &HostName, drained: Drained, force: bool) -> Result<Self, NotDrained> {
-        if self.brokers.iter().any(|seat| seat.elected) {
+        if self.conversion.is_some() {
+            return Err(NotDrained::HalfConverted);
+        }
+        if self.controllers.is_empty() && self.brokers.iter().any(|seat| seat.elected) {
             return Err(NotDrained::Elected);
         }
         if let Some(other) = self.drained.keys().find(|other| *other != host && !force) {

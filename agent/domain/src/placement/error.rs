@@ -64,6 +64,12 @@ pub enum PlacementError {
         /// The names of the present groups.
         names: String,
     },
+    /// The file would add, move or remove a broker, or name another mode, while the groups may be in different modes.
+    #[error("{}", text!("the cluster is half converted, so its mode, groups and members cannot change: finish with `rocketmq-agent cluster convert MODE` first", "集群只转换了一部分，它的模式、组和成员不能改变：请先用 `rocketmq-agent cluster convert MODE` 完成转换"))]
+    HalfConverted,
+    /// An edited file converts no store.
+    #[error("{}", text!("an edited file does not change the mode of {group}: use `rocketmq-agent cluster convert MODE`", "编辑文件不能改变 {group} 的模式：请用 `rocketmq-agent cluster convert MODE`"))]
+    OtherMode { group: BrokerName },
     /// No port is left.
     #[error("{}", text!("host {host} has no free block of ports for {group} from port {first} up", "主机 {host} 上从端口 {first} 起没有给 {group} 的一组空闲端口"))]
     NoPorts {

@@ -74,10 +74,10 @@ pub fn keeps_masters(before: &Placement, topology: &Topology, after: &Placement)
 }
 
 impl Placement {
-    /// Returns the brokers whose host leaves their group in the next placement. Groups that elect their master are left out.
+    /// Returns the brokers whose host leaves their group in the next placement. Groups of DLedger are left out.
     pub fn leaving<'p>(&'p self, next: &'p Placement) -> impl Iterator<Item = &'p BrokerSeat> {
         let stays = |seat: &BrokerSeat| next.members(&seat.group).any(|it| it.host == seat.host);
-        self.brokers.iter().filter(move |seat| !seat.elected && !stays(seat))
+        self.brokers.iter().filter(move |seat| (!seat.elected || !self.controllers.is_empty()) && !stays(seat))
     }
 }
 
@@ -169,8 +169,8 @@ pub fn hand_overs_from(
 /// other host serves it.
 pub fn successor<'p>(placement: &'p Placement, host: &HostName, instance: &InstanceName) -> Option<&'p HostName> {
     let members: Vec<_> = placement.brokers.iter().filter(|seat| seat.instance() == *instance).collect();
-    // Groups that elect their master know their members.
-    if members.iter().any(|seat| seat.host == *host || seat.elected) {
+    // A group of DLedger knows its members. Controllers take any broker of that name, and may elect it.
+    if members.iter().any(|seat| seat.host == *host || seat.elected && placement.controllers.is_empty()) {
         return None;
     }
     members.first().map(|seat| &seat.host)

@@ -10,6 +10,7 @@
 //!   host with the fewest slaves, then the next host along the ring.
 //! - For groups that elect their master, see `elected`.
 
+pub mod conversion;
 pub mod drained;
 mod elected;
 mod error;
@@ -29,6 +30,7 @@ use crate::{
 };
 pub use error::PlacementError;
 
+use conversion::Conversion;
 use drained::Drained;
 use seats::Seats;
 use serde::{Deserialize, Serialize};
@@ -147,6 +149,9 @@ pub struct Placement {
     /// Groups that are about to leave the cluster, each with the operator's reason.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub retiring: BTreeMap<BrokerName, String>,
+    /// Set while the groups may be in different modes.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub conversion: Option<Conversion>,
 }
 
 impl Placement {
@@ -181,31 +186,13 @@ pub fn place(topology: &Topology, previous: Option<&Placement>) -> Result<Placem
         return Err(PlacementError::NoBrokerHost);
     }
     let groups = groups::group_names(topology, previous, candidates.len())?;
-    let earlier = Earlier::new(previous);
     let controllers = elected::controllers(topology, previous)?;
-    let mut seats = match topology.mode.is_elected() {
-        true => elected::seats(topology, &earlier, &groups, &candidates)?,
-        false => kept_seats(topology, &earlier, &groups, &candidates),
+    let conversion = previous.and_then(|previous| previous.conversion.clone());
+    let brokers = match previous.filter(|_| conversion.is_some()) {
+        Some(previous) => conversion::kept(topology, previous, &groups).ok_or(PlacementError::HalfConverted)?,
+        None => brokers(topology, &Earlier::new(previous), &groups, &candidates)?,
     };
-    for group in 0..groups.len() {
-        if !topology.mode.is_elected() && seats.host(group, MASTER_ID).is_none() {
-            let host = seats.for_master(group);
-            seats.take(group, MASTER_ID, host.ok_or(PlacementError::NoBrokerHost)?);
-        }
-    }
-    if topology.mode.has_slaves() {
-        for slave in 1..topology.members as u64 {
-            for (group, name) in groups.iter().enumerate() {
-                if seats.host(group, slave).is_none() {
-                    let host = seats.for_slave(group);
-                    let host = host.ok_or_else(|| PlacementError::NoHostForSlave { group: name.clone() })?;
-                    seats.take(group, slave, host);
-                }
-            }
-        }
-    }
-    let brokers = ports::assign(topology.mode.is_elected(), &candidates, &earlier, &groups, &seats)?;
-    check_layout(topology, &candidates, &seats)?;
+    previous.map_or(Ok(()), |previous| conversion::keeps_modes(previous, &brokers))?;
     zones::check(topology, &brokers)?;
     let namesrvs = topology
         .hosts
@@ -224,7 +211,39 @@ pub fn place(topology: &Topology, previous: Option<&Placement>) -> Result<Placem
     let mut retiring = previous.map(|previous| previous.retiring.clone()).unwrap_or_default();
     retiring.retain(|group, _| groups.contains(group));
     let addresses = topology.addresses.clone();
-    Ok(Placement { namesrvs, brokers, controllers, services, timelines, addresses, drained, retiring })
+    Ok(Placement { namesrvs, brokers, controllers, services, timelines, addresses, drained, retiring, conversion })
+}
+
+fn brokers(
+    topology: &Topology,
+    earlier: &Earlier<'_>,
+    groups: &[BrokerName],
+    candidates: &[&Host],
+) -> Result<Vec<BrokerSeat>, PlacementError> {
+    let mut seats = match topology.mode.is_elected() {
+        true => elected::seats(topology, earlier, groups, candidates)?,
+        false => kept_seats(topology, earlier, groups, candidates),
+    };
+    for group in 0..groups.len() {
+        if !topology.mode.is_elected() && seats.host(group, MASTER_ID).is_none() {
+            let host = seats.for_master(group);
+            seats.take(group, MASTER_ID, host.ok_or(PlacementError::NoBrokerHost)?);
+        }
+    }
+    if topology.mode.has_slaves() {
+        for slave in 1..topology.members as u64 {
+            for (group, name) in groups.iter().enumerate() {
+                if seats.host(group, slave).is_none() {
+                    let host = seats.for_slave(group);
+                    let host = host.ok_or_else(|| PlacementError::NoHostForSlave { group: name.clone() })?;
+                    seats.take(group, slave, host);
+                }
+            }
+        }
+    }
+    let brokers = ports::assign(topology.mode.is_elected(), candidates, earlier, groups, &seats)?;
+    check_layout(topology, candidates, &seats)?;
+    Ok(brokers)
 }
 
 /// The brokers of the present placement, group by group.

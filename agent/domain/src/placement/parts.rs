@@ -52,7 +52,8 @@ impl<'p> Parts<'p> {
         services.extend(self.proxy.filter(|seat| seat.host != *host).cloned());
         let (namesrvs, controllers, brokers) =
             (on(&self.namesrvs, host), on(&self.controllers, host), on(&self.brokers, host));
-        Placement { namesrvs, controllers, brokers, services, ..Placement::default() }
+        let conversion = self.whole.conversion.clone();
+        Placement { namesrvs, controllers, brokers, services, conversion, ..Placement::default() }
     }
 
     /// Returns the same with every seat that the host's files and commands name: NameServers, controllers, and the

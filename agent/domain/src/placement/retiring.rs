@@ -23,12 +23,14 @@ impl Placement {
     /// Lets clients send to other groups. Everything on this one can still be read.
     ///
     /// # Errors
-    /// There is no such group, it elects its master, or no other group is left.
+    /// There is no such group, it is one of DLedger, or no other group is left.
     pub fn retire(&self, group: &BrokerName, why: String) -> Result<Self, NotRetired> {
         self.members(group).next().ok_or_else(|| NotRetired::Unknown(group.clone()))?;
-        self.master(group).ok_or_else(|| NotRetired::Elected(group.clone()))?;
+        if self.is_elected(group) && !self.has_controllers(group) {
+            return Err(NotRetired::Elected(group.clone()));
+        }
         let serves = |other: &BrokerName| other != group && !self.retiring.contains_key(other);
-        let mut masters = self.brokers.iter().filter(|seat| seat.broker_id == MASTER_ID);
+        let mut masters = self.brokers.iter().filter(|seat| seat.elected || seat.broker_id == MASTER_ID);
         if !masters.any(|seat| serves(&seat.group) && !self.drained.contains_key(&seat.host)) {
             return Err(NotRetired::Last(group.clone()));
         }

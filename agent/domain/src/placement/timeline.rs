@@ -5,7 +5,7 @@
 //! only after a comparison with the master's store: `docs/decisions/0057-timelines.md`.
 
 use super::{BrokerSeat, MASTER_ID, Placement};
-use crate::vocabulary::{BrokerName, HostName};
+use crate::vocabulary::{BrokerName, HostName, Role};
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 
@@ -129,6 +129,30 @@ impl Placement {
         Ok(next)
     }
 
+    /// Lets a group with controllers continue from the store on `from`, which they would not elect. `lost` is a host
+    /// with messages that are given up.
+    ///
+    /// # Errors
+    /// The group has no controllers, or no member on that host.
+    pub fn found_anew(
+        &self,
+        group: &BrokerName,
+        from: &HostName,
+        lost: Option<&HostName>,
+    ) -> Result<Self, NoPromotion> {
+        if !self.has_controllers(group) {
+            return Err(NoPromotion::UnknownGroup(group.clone()));
+        }
+        if self.members(group).all(|seat| seat.host != *from) {
+            let slaves = self.members(group).map(|seat| seat.host.as_str()).collect::<Vec<_>>().join(", ");
+            return Err(NoPromotion::NotItsSlave { group: group.clone(), host: from.clone(), slaves });
+        }
+        let (mut next, lost) = (self.clone(), lost.cloned());
+        let timeline = Timeline { number: self.timeline(group) + 1, from: from.clone(), former: lost.clone(), lost };
+        next.timelines.insert(group.clone(), timeline);
+        Ok(next)
+    }
+
     /// Raises the timelines above the promotions that another side has made, and keeps the masters. The stores of that
     /// side then follow them as former masters do.
     pub fn overrule(&self, theirs: &BTreeMap<BrokerName, Timeline>) -> Self {
@@ -144,19 +168,24 @@ impl Placement {
 
     /// Gives all seats of a lost host to another host, or to the same host with empty disks. Its masters' groups
     /// continue from their slaves, so the new host starts with slaves only. `heirs` names the slaves, where a group has
-    /// several.
+    /// several. A group with controllers has elected another master already.
     ///
     /// # Errors
-    /// A group has its messages on that host alone, or elects its master.
+    /// A group has its messages on that host alone, or is one of DLedger.
     pub fn replace(&self, lost: &HostName, by: &HostName, heirs: &Heirs) -> Result<Self, NoPromotion> {
         let mut next = self.clone();
         for seat in self.brokers_on(lost) {
-            if seat.elected {
+            if seat.elected && !self.has_controllers(&seat.group) {
                 return Err(NoPromotion::Elected(seat.group.clone()));
             }
-            if seat.broker_id == MASTER_ID {
+            if seat.role() == Role::Master {
                 next = next.promote(&seat.group, heirs.get(&seat.group), true)?;
             }
+        }
+        // An empty controller must not vote under the name of one that has made promises.
+        let id = self.controllers.iter().map(|seat| seat.id + 1).max().unwrap_or_default();
+        for seat in next.controllers.iter_mut().filter(|seat| seat.host == *lost) {
+            (seat.host, seat.id) = (by.clone(), id);
         }
         let of_brokers = next.brokers.iter_mut().map(|seat: &mut BrokerSeat| &mut seat.host);
         let of_namesrvs = next.namesrvs.iter_mut().map(|seat| &mut seat.host);

@@ -11,7 +11,7 @@ pub use step::Step;
 use step::holds;
 
 use crate::{
-    desired::{Desired, Instance, launch::Launch},
+    desired::{Desired, Instance, launch::StoreIdentity},
     observed::{self, DirectoryState, DistributionState, FileState, Observed, process::ProcessState, store},
     topology::Release,
     vocabulary::{Cause, Fact, InstanceName, Role},
@@ -73,7 +73,8 @@ pub fn plan(desired: &Desired, observed: &Observed) -> Plan {
         let may_start = plan_jar(instance, observed, &mut plan)
             && may_start
             && installed.contains(&instance.version)
-            && !lacks_key(instance, observed);
+            && !lacks_key(instance, observed)
+            && !has_unusable_folder(instance, observed);
         plan_instance(instance, observed, may_start, &mut plan);
     }
     let leftover = observed.processes.iter().filter(|(name, _)| desired.instance(name).is_none());
@@ -107,8 +108,11 @@ fn plan_directories(desired: &Desired, observed: &Observed, plan: &mut Plan) -> 
                 }
             }
             Some(Fact::Known(DirectoryState::Unusable(why))) => {
-                ready = false;
-                plan.block(None, finding::FOLDER_NOT_USABLE.with(&[("path", &path), ("why", why)]));
+                // In an adoption, the other instances start while another account still runs this one.
+                let owner = desired.instances.iter().find(|it| holds(it, &directory.path));
+                ready &= owner.is_some();
+                let cause = finding::FOLDER_NOT_USABLE.with(&[("path", &path), ("why", why)]);
+                plan.block(owner.map(|it| &it.launch.instance), cause);
             }
             Some(Fact::Unknown(why)) => {
                 ready = false;
@@ -122,8 +126,8 @@ fn plan_directories(desired: &Desired, observed: &Observed, plan: &mut Plan) -> 
 
 fn plan_files(desired: &Desired, observed: &Observed, plan: &mut Plan) {
     for file in &desired.files {
-        if desired.instances.iter().any(|it| holds(it, &file.path) && is_foreign(it, observed)) {
-            // The folder holds another broker's data and configuration.
+        let is_barred = |it| is_foreign(it, observed) || has_unusable_folder(it, observed);
+        if desired.instances.iter().any(|it| holds(it, &file.path) && is_barred(it)) {
             continue;
         }
         match observed.files.get(&file.path) {
@@ -150,8 +154,20 @@ fn plan_files(desired: &Desired, observed: &Observed, plan: &mut Plan) {
 /// Returns whether the folder of an instance holds another broker.
 fn is_foreign(instance: &Instance, observed: &Observed) -> bool {
     let state = observed.stores.get(&instance.launch.instance).and_then(Fact::known);
-    let refused = |(identity, state)| matches!(store::judge_store(identity, state), store::StoreClaim::Refused(_));
+    let refused = |(identity, state)| matches!(claim(instance, identity, state), store::StoreClaim::Refused(_));
     foreign_file(instance, observed).is_some() || instance.launch.store.as_ref().zip(state).is_some_and(refused)
+}
+
+fn has_unusable_folder(instance: &Instance, observed: &Observed) -> bool {
+    let mut all = observed.directories.iter();
+    all.any(|(path, state)| matches!(state, Fact::Known(DirectoryState::Unusable(_))) && holds(instance, path))
+}
+
+fn claim(instance: &Instance, identity: &StoreIdentity, state: &observed::StoreState) -> store::StoreClaim {
+    match &instance.broker {
+        Some(broker) => store::judge_store_in(broker.newest_timeline(), identity, state),
+        None => store::judge_store(identity, state),
+    }
 }
 
 /// Returns whether a file of an instance cannot be written because the secret key or the accounts are missing.
@@ -259,7 +275,7 @@ fn plan_instance(instance: &Instance, observed: &Observed, may_start: bool, plan
             plan.block(Some(&launch.instance), finding::WAITS_FOR_MASTER.with(&[("why", &why)]));
         }
         Some(Fact::Known(ProcessState::Stopped { backing_off: false, .. })) => {
-            if let Some(is_own) = store_is_ready(launch, observed, plan)
+            if let Some(is_own) = store_is_ready(instance, observed, plan)
                 && may_start
             {
                 // Added only when the broker starts, because a mark says that a broker was started there.
@@ -279,10 +295,11 @@ fn plan_instance(instance: &Instance, observed: &Observed, may_start: bool, plan
 }
 
 /// Returns `None` if no broker may start on the store; otherwise whether the store already has this broker's mark.
-fn store_is_ready(launch: &Launch, observed: &Observed, plan: &mut Plan) -> Option<bool> {
+fn store_is_ready(instance: &Instance, observed: &Observed, plan: &mut Plan) -> Option<bool> {
+    let launch = &instance.launch;
     let Some(identity) = &launch.store else { return Some(true) };
     match observed.stores.get(&launch.instance) {
-        Some(Fact::Known(state)) => match store::judge_store(identity, state) {
+        Some(Fact::Known(state)) => match claim(instance, identity, state) {
             store::StoreClaim::Own => Some(true),
             store::StoreClaim::Claim => Some(false),
             store::StoreClaim::Refused(cause) => {

@@ -88,7 +88,8 @@ impl Step {
 /// Returns whether a path lies in the folders of an instance.
 pub(super) fn holds(instance: &Instance, path: &Path) -> bool {
     let store = instance.launch.store.as_ref();
-    path.starts_with(&instance.launch.directory) || store.is_some_and(|store| path.starts_with(&store.root))
+    path.starts_with(&instance.launch.directory)
+        || store.is_some_and(|store| path.starts_with(&store.root) || path.starts_with(&store.commit_log))
 }
 
 impl std::fmt::Display for Step {

@@ -130,6 +130,19 @@ fn with_the_release_there_the_namesrv_starts_first_and_masters_before_slaves() {
 }
 
 #[test]
+fn an_unusable_folder_of_one_instance_holds_back_no_other() {
+    let desired = wanted();
+    let (mut observed, home) = (fresh(&desired), &desired.instances[1].launch.directory);
+    observed.releases.values_mut().for_each(|it| *it = Fact::Known(DistributionState::Installed));
+    observed.directories.insert(home.join("logs"), Fact::Known(DirectoryState::Unusable("is root's".into())));
+    let steps = plan(&desired, &observed).steps;
+    let starts =
+        steps.iter().filter_map(|it| if let Step::Start { instance } = it { Some(instance.as_str()) } else { None });
+    assert_eq!(starts.collect::<Vec<_>>(), ["namesrv", "broker-b"]);
+    assert!(!steps.iter().any(|it| matches!(it, Step::WriteFile { path } if path.starts_with(home))));
+}
+
+#[test]
 fn a_folder_that_cannot_be_used_is_the_one_thing_that_is_said_and_nothing_is_done() {
     let desired = wanted();
     let mut observed = fresh(&desired);

@@ -16,7 +16,9 @@ impl Protocol {
     pub const BOOTS: Self = Self(3);
     /// Operations in the document.
     pub const INTENTS: Self = Self(4);
-    pub const OWN: Self = Self::INTENTS;
+    /// Conversions, and timelines and drains in the mode `controller`.
+    pub const CONVERSIONS: Self = Self(5);
+    pub const OWN: Self = Self::CONVERSIONS;
 
     /// Returns the protocol of an agent that names none, from whether it reads timelines, fences, and names its boot.
     pub fn of_signs(signs: [bool; 3]) -> Self {

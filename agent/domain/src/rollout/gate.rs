@@ -120,7 +120,8 @@ pub fn obstacle(verb: Verb, facts: &Facts<'_>, at: usize, phase: Phase) -> Optio
     }
     for (seat, instance, index) in others {
         // No message passes through a dashboard or an exporter.
-        if !instance.is_ready() && !seat.role.is_jar() {
+        let may_lag = seat.role.is_jar() || verb == Verb::Renew && is_new_peer(me, seat, instance);
+        if !instance.is_ready() && !may_lag {
             let [role, of, on] = seat.values();
             let values = [role, of, on, ("state", Some(&instance.state as _))];
             return Some(finding::NOT_READY.telling(instance.reasons.first(), &values));
@@ -148,6 +149,12 @@ pub fn obstacle(verb: Verb, facts: &Facts<'_>, at: usize, phase: Phase) -> Optio
     None
 }
 
+/// Returns whether a controller may wait for this one: it finds no leader until the others have restarted with its name
+/// among their peers.
+fn is_new_peer(me: &InstanceRef, seat: &InstanceRef, other: &InstanceReport) -> bool {
+    (me.role, seat.role) == (Role::Controller, Role::Controller) && other.answers && !other.restart_pending
+}
+
 /// Returns whether nobody finds this master, because its host no longer has the address that it was started with.
 /// Others wait for it, so it does not wait until they are ready. It still never moves while another instance does.
 pub(super) fn is_lost(instance: &InstanceReport) -> bool {
@@ -156,7 +163,9 @@ pub(super) fn is_lost(instance: &InstanceReport) -> bool {
 
 /// Returns a cause if no other instance could serve meanwhile.
 fn only_one(verb: Verb, me: &InstanceRef, facts: &Facts<'_>) -> Option<Cause> {
-    if facts.order.iter().any(|seat| seat != me && seat.role == me.role && !facts.is_retiring(&seat.instance)) {
+    // In a half-converted cluster, the other masters may be elected ones.
+    let is_alike = |role| role == me.role || (me.role, role) == (Role::Master, Role::Member);
+    if facts.order.iter().any(|seat| seat != me && is_alike(seat.role) && !facts.is_retiring(&seat.instance)) {
         return None;
     }
     match (me.role, verb) {

@@ -156,7 +156,9 @@ fn keys(facts: &Facts<'_>, before: Option<&Live>, config: &Config) -> Option<Act
         return None;
     }
     let mut all = wanted.clone();
-    if facts.expected.sync && config.get(queue.name()).is_some_and(|value| value == SEND_QUEUE[0]) {
+    if (facts.expected.sync || facts.expected.has_controllers())
+        && config.get(queue.name()).is_some_and(|value| value == SEND_QUEUE[0])
+    {
         all.entry(queue).or_insert_with(|| SEND_QUEUE[1].to_owned());
     }
     match due(&all, config, before) {

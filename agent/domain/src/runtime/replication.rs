@@ -56,6 +56,10 @@ impl Replication {
     }
 
     pub fn plan(&self, facts: &Facts<'_>, config: &Config) -> Vec<Action> {
+        if facts.expected.elections.is_some() {
+            // RocketMQ decides whom an elected master waits for, so its flush mode stays.
+            return Vec::new();
+        }
         let Some(mut running) = Running::of(config) else {
             // A former master has given up what only it had. Without sync, no send is promised a second copy.
             return facts.broker.is_connected().then_some(Action::EndAlone).into_iter().collect();

@@ -31,15 +31,15 @@ pub struct Tries {
 }
 
 /// The grounds for a start, or what the broker waits for.
-type Attempt = Result<Grounds, Box<Cause>>;
+pub type Attempt = Result<Grounds, Box<Cause>>;
 
 /// A broker that seeks its permit.
-struct Seeker<'s> {
-    at: usize,
+pub struct Seeker<'s> {
+    pub at: usize,
     /// The host of the other member.
-    other: usize,
-    name: &'s str,
-    member: Member<'s>,
+    pub other: usize,
+    pub name: &'s str,
+    pub member: Member<'s>,
     own: Extent,
 }
 
@@ -48,15 +48,21 @@ impl Seeker<'_> {
         self.member.role == Role::Master
     }
 
-    fn waits(&self, finding: &Finding) -> Attempt {
+    pub fn waits(&self, finding: &Finding) -> Attempt {
         let why = "no answer";
         Err(finding
-            .with(&[("host", self.member.partner), ("instance", &self.name), ("why", &why), ("address", &"")])
+            .with(&[
+                ("host", self.member.partner),
+                ("instance", &self.name),
+                ("why", &why),
+                ("address", &""),
+                ("hosts", self.member.partner),
+            ])
             .into())
     }
 }
 
-fn common(one: &Store, other: &Store) -> usize {
+pub fn common(one: &Store, other: &Store) -> usize {
     one.log.iter().zip(&other.log).take_while(|(one, other)| one == other).count()
 }
 
@@ -94,20 +100,22 @@ impl World {
         })
     }
 
-    fn stores(&self, seeker: &Seeker<'_>) -> (&Store, &Store) {
+    pub fn stores(&self, seeker: &Seeker<'_>) -> (&Store, &Store) {
         (&self.hosts[seeker.at].units[seeker.name].store, &self.hosts[seeker.other].units[seeker.name].store)
     }
 
     /// Makes one attempt.
     pub fn seek_permit(&mut self, at: usize, instance: &Instance) {
         let (launch, name) = (&instance.launch, instance.launch.instance.as_str());
-        let member = Member { instance: &launch.instance, role: launch.role, partner: &launch.partners[0] };
+        let role = if launch.role == Role::Slave { Role::Slave } else { Role::Master };
+        let member = Member { instance: &launch.instance, role, partner: &launch.partners[0] };
         let seeker = Seeker { at, other: index(member.partner), name, member, own: self.extent(at, name).unwrap() };
         let missed = instance.broker.as_ref().unwrap().timeline.as_ref().filter(|it| it.number > seeker.own.timeline);
         let attempt = self.find_seat(&seeker).and_then(|()| {
             let store = &mut self.unit_mut(at, name).store;
             store.in_sync_at.take_if(|_| store.is_unclean);
             match missed {
+                _ if launch.role == Role::Member => self.ask_controllers(&seeker, instance, missed),
                 Some(missed) => self.rejoin(&seeker, missed),
                 None => self.ask_partner(&seeker),
             }
@@ -134,9 +142,9 @@ impl World {
         let missed = broker.timeline.as_ref().filter(|it| it.number > store.timeline());
         let begins_branch = is_master && matches!(grounds, Grounds::Alone | Grounds::Clean) && !store.log.is_empty();
         let may_be_short = missed.map_or(store.is_unclean || begins_branch, |missed| missed.lost.is_some());
-        if !is_master {
+        if instance.launch.role == Role::Slave {
             store.rewind = None;
-        } else if may_be_short || grounds == Grounds::LossAccepted {
+        } else if is_master && may_be_short || grounds == Grounds::LossAccepted {
             order_rewind(store, store.end(), clock);
         }
         if begins_branch {
@@ -193,7 +201,7 @@ impl World {
     }
 
     /// Decides without the other agent. Its broker may still answer.
-    fn on_silence(&mut self, seeker: &Seeker<'_>) -> Attempt {
+    pub fn on_silence(&mut self, seeker: &Seeker<'_>) -> Attempt {
         let waited = self.silent_for(seeker);
         let store = &self.hosts[seeker.at].units[seeker.name].store;
         let is_master = |at| self.ask(seeker.at, at, seeker.name).is_some_and(|it| it.role == Role::Master);
@@ -214,7 +222,7 @@ impl World {
         seeker.member.on_silence(&facts, &"no answer").map_err(|pending| pending.cause.into())
     }
 
-    fn compare(&mut self, seeker: &Seeker<'_>, other: &Extent) -> Attempt {
+    pub fn compare(&mut self, seeker: &Seeker<'_>, other: &Extent) -> Attempt {
         let (own, theirs) = self.stores(seeker);
         if seeker.is_master() {
             if departure(&own.branches.forks(seeker.member.partner), (own, false), theirs).is_some() {
@@ -249,7 +257,7 @@ impl World {
     }
 
     /// Decides for a store of an earlier timeline.
-    fn rejoin(&mut self, seeker: &Seeker<'_>, timeline: &Timeline) -> Attempt {
+    pub fn rejoin(&mut self, seeker: &Seeker<'_>, timeline: &Timeline) -> Attempt {
         let is_promoted = seeker.is_master();
         if is_promoted && !timeline.may_have_more(seeker.member.partner) {
             return Ok(Grounds::Promoted);
@@ -273,7 +281,7 @@ impl World {
     }
 
     /// Cuts a slave's log at a fork. After a promotion, the model sets all of the tail aside and resends none of it.
-    fn leave_branch(&mut self, seeker: &Seeker<'_>, fork: usize, is_given_up: bool) -> Grounds {
+    pub fn leave_branch(&mut self, seeker: &Seeker<'_>, fork: usize, is_given_up: bool) -> Grounds {
         let mut tail = self.unit_mut(seeker.at, seeker.name).store.cut(fork);
         let master = self.stores(seeker).1;
         tail.retain(|number| !master.log[fork.min(master.log.len())..].contains(number));
@@ -286,7 +294,7 @@ impl World {
     }
 }
 
-fn order_rewind(store: &mut Store, fork: u64, at: Timestamp) {
+pub fn order_rewind(store: &mut Store, fork: u64, at: Timestamp) {
     let ceilings = Offsets::new();
     let order = Rewind { fork, at, ceilings, may_lack_groups: false, is_applied: false, is_overdue: false };
     store.rewind = Some(order.after(store.rewind.take()));

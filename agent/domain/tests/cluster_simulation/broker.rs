@@ -37,6 +37,8 @@ pub struct Store {
     pub is_unclean: bool,
     /// The timeline that it has joined, unless that is the first.
     pub joined: Option<u64>,
+    /// Its id among the controllers.
+    pub id: Option<u64>,
     pub in_sync_at: Option<Timestamp>,
     pub promoted_at: Option<Timestamp>,
     /// It was promoted, and has taken no sends since.
@@ -82,6 +84,9 @@ pub struct Process {
     pub fingerprint: String,
     /// Its brokerId and address at the NameServers.
     pub registration: Option<(u64, String)>,
+    pub address: String,
+    /// The election that a member last heard of; `None` for a master or a slave.
+    pub epoch: Option<u64>,
     /// The host of a slave's master.
     pub master: Option<usize>,
     /// The process that a slave replicates from, and since when.
@@ -209,6 +214,7 @@ impl World {
 
     fn start(&mut self, at: usize, instance: &Instance) {
         let (launch, broker) = (&instance.launch, instance.broker.as_ref());
+        let is_member = launch.role == Role::Member;
         self.last_pid += 1;
         let (pid, due) = (self.last_pid, self.now + TICK * self.random.u32(1..4));
         let unit = self.unit_mut(at, launch.instance.as_str());
@@ -222,7 +228,9 @@ impl World {
             role: launch.role,
             version: instance.version,
             fingerprint: launch.fingerprint.clone(),
-            registration: broker.map(|broker| (broker.broker_id, broker.client_address.to_string())),
+            registration: broker.filter(|_| !is_member).map(|it| (it.broker_id, it.client_address.to_string())),
+            address: broker.map(|broker| broker.client_address.to_string()).unwrap_or_default(),
+            epoch: is_member.then_some(0),
             master: broker.and_then(|broker| broker.master()).map(|master| index(&master.host)),
             connection: None,
             answers: false,

@@ -1,7 +1,10 @@
 //! A model of two producers and a consumer, and the rules about their messages. A group has one queue. Clients reach
 //! every host that has power, and a producer never retries: each attempt counts.
 
-use crate::world::{Checked, World};
+use crate::{
+    broker::{Process, Unit},
+    world::{Checked, World},
+};
 use rocketmq_agent_domain::rocketmq::flush::Flush;
 use std::{
     collections::{BTreeMap, BTreeSet},
@@ -56,8 +59,8 @@ pub struct Clients {
     pub expects_no_failure: bool,
     /// For each group, the number of steps in a row in which it acknowledged a send.
     pub streaks: BTreeMap<String, u32>,
-    /// The host that acknowledged on each timeline of a group.
-    masters: BTreeMap<(String, u64), usize>,
+    /// The host that acknowledged on each timeline of a group, and after each election in it.
+    masters: BTreeMap<(String, (u64, Option<u64>)), usize>,
 }
 
 impl World {
@@ -118,7 +121,7 @@ impl World {
         if is_flushed {
             unit.store.flush();
         }
-        let timeline = unit.store.timeline();
+        let timeline = (unit.store.timeline(), unit.process.as_ref().and_then(|it| it.epoch));
         let copy = follower.filter(|_| waits).and_then(|slave| {
             self.fetch(slave, at, group);
             self.hosts[slave].units[group].store.log.get(position).copied()
@@ -134,7 +137,7 @@ impl World {
             self.violate(format!("{group} on {name} acknowledges a message that is only in its page cache"));
         }
         if *self.clients.masters.entry((group.to_owned(), timeline)).or_insert(at) != at {
-            self.violate(format!("{group} on {name} is the second master that acknowledges on timeline {timeline}"));
+            self.violate(format!("{group} on {name} is the second master that acknowledges on timeline {timeline:?}"));
         }
         Ok(())
     }
@@ -145,6 +148,10 @@ impl World {
         let members = members.filter(|(_, it)| it.answering().is_some() && it.store.timeline() >= cursor.timeline);
         let has_last = |log: &[usize]| cursor.offset.checked_sub(1).and_then(|at| log.get(at).copied()) == cursor.last;
         let members = members.filter(|(_, it)| it.is_master() || has_last(&it.store.log));
+        // A member gives out only what all members in sync have. The model asks only the newest master for that.
+        let epoch = |unit: &Unit| unit.answering().and_then(|it| it.epoch);
+        let members =
+            members.filter(|(_, it)| epoch(it).is_none_or(|epoch| it.is_master() && self.is_newest(group, epoch)));
         members.max_by_key(|(_, it)| (it.store.timeline(), it.is_master())).map(|(at, _)| at)
     }
 
@@ -155,12 +162,15 @@ impl World {
             let mut cursor = self.clients.cursors.get(group).cloned().unwrap_or_default();
             let Some(at) = self.source(group, &cursor).filter(|_| !self.clients.is_consumer_paused) else { continue };
             let (unit, messages) = (&self.hosts[at].units[group], &mut self.clients.messages);
-            let (log, pid) = (&unit.store.log, unit.answering().unwrap().pid);
+            let (mut log, Process { pid, epoch, .. }) = (&unit.store.log[..], unit.answering().unwrap());
+            if epoch.is_some() {
+                log = &log[..log.iter().rposition(|number| messages[*number].is_acknowledged).map_or(0, |at| at + 1)];
+            }
             log.iter().skip(cursor.offset).for_each(|number| messages[*number].is_delivered = true);
-            let from = if cursor.checked.0 == pid { cursor.checked.1 } else { 0 };
+            let from = if cursor.checked.0 == *pid { cursor.checked.1 } else { 0 };
             let is_final = unit.is_master() && unit.store.rewind.is_none();
             let skipped = log.iter().skip(from).find(|number| is_final && messages[**number].is_owed()).copied();
-            cursor.checked = (pid, if is_final { log.len() } else { from });
+            cursor.checked = (*pid, if is_final { log.len() } else { from });
             // A consumer takes up to 30 s to notice that it is beyond the end of a queue.
             if cursor.offset <= log.len() || self.random.u8(0..8) == 0 {
                 (cursor.offset, cursor.last) = (log.len(), log.last().copied());

@@ -10,12 +10,21 @@ use rocketmq_agent_domain::{
     admission::Grounds,
     cluster_file::release::NamedRelease,
     health::drained::late,
-    operations::{balance::balance, membership::Operation, precedence, step::Edit, upgrade, waiver::lost_by_start},
-    placement::{drained::Drained, timeline::Heirs},
+    operations::{
+        balance::balance,
+        conversion::Shift,
+        membership::Operation,
+        precedence,
+        step::{Edit, elected_master},
+        upgrade,
+        waiver::lost_by_start,
+    },
+    placement::{BrokerSeat, drained::Drained, timeline::Heirs},
     register::document::{
         Document, config_hosts,
         intent::{Aim, Intent, Move, Upgrade},
     },
+    topology::Mode,
     vocabulary::{Address, BrokerName, HostName, Version},
 };
 use std::{collections::BTreeSet, time::Duration};
@@ -55,6 +64,7 @@ pub enum Command {
         confirm_within: Option<Duration>,
     },
     Confirm,
+    Convert(Mode),
     Stop,
     Start,
     Abort(String),
@@ -137,8 +147,8 @@ impl World {
         match command {
             Command::Promote { group, accept_stale } => {
                 self.count("lost master promoted");
-                if *accept_stale {
-                    self.waive_group(group.as_str(), self.placement().master(group).map(index));
+                if *accept_stale || self.placement().is_elected(group) {
+                    self.waive_group(group.as_str(), Some(index(&self.placement().timelines[group].from)));
                 }
             }
             Command::Replace { host, by } => {
@@ -166,6 +176,12 @@ impl World {
                 self.direct(terminal, Operation::Drain { host: host.clone(), drained, force: false }, None)
             }
             Command::Undrain(host) => self.undrain(terminal, host),
+            Command::Promote { group, .. } if placement.is_elected(group) => {
+                let (from, hosts) = (self.hosts[terminal.at].name.clone(), placement.members(group).map(|it| &it.host));
+                let lost = hosts.into_iter().find(|host| !terminal.answers(host));
+                elected_master(placement, &terminal.report, group).is_none().then_some(())?;
+                self.direct(terminal, Operation::FoundAnew { group: group.clone(), from, lost: lost.cloned() }, lost)
+            }
             Command::Promote { group, accept_stale } => {
                 let lost = placement.master(group).filter(|host| !terminal.answers(host));
                 let operation = Operation::Promote { group: group.clone(), to: None, is_lost: lost.is_some() };
@@ -225,6 +241,15 @@ impl World {
                 let first = upgrade::stages(&it, placement).ok()?.remove(0);
                 let edit = Edit::File(first.text, Some(upgrade::trial(&it, placement)));
                 return Some((Aim::Upgrade(it), edit));
+            }
+            Command::Convert(mode) => {
+                let is_ready = |it: &BrokerSeat| {
+                    terminal.report.instance(it.group.as_str(), &it.host).is_some_and(|it| it.is_ready())
+                };
+                let witness = (self.hosts.len() < 3).then(|| ("vm3".parse().unwrap(), "10.0.0.3".parse().unwrap()));
+                let begin = Operation::Convert(Shift::Begin(*mode, witness));
+                terminal.after(&begin).filter(|_| placement.brokers.iter().all(is_ready))?;
+                return Some((Aim::Convert(*mode), Edit::Operation(begin)));
             }
             Command::Stop => {
                 terminal.all_answer()?;

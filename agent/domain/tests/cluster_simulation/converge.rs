@@ -40,9 +40,22 @@ impl World {
         let name = instance.launch.instance.as_str();
         let (facts, unit) = (self.probe(at, instance), &self.hosts[at].units[name]);
         let (pid, role) = unit.process.as_ref().map_or((0, None), |it| (it.pid, Some(it.role)));
+        let is_member = unit.process.as_ref().is_some_and(|it| it.epoch.is_some());
         let new = Gate { pid, ..Gate::default() };
         let mut gate = self.hosts[at].agent.gates.remove(name).filter(|gate| gate.pid == pid).unwrap_or(new);
-        match facts.as_ref().filter(|_| role == Some(instance.launch.role)) {
+        let is_current = if is_member { Some(Role::Member) } else { role } == Some(instance.launch.role);
+        match facts.as_ref().filter(|_| is_current) {
+            Some(ServiceFacts::Broker(facts)) if is_member => {
+                self.converge_master(at, instance, facts, &mut gate);
+                match role {
+                    Some(Role::Master) => self.rewind(at, name),
+                    Some(Role::Slave) => {
+                        self.unit_mut(at, name).store.rewind = None;
+                        self.resend(at, instance);
+                    }
+                    _ => {}
+                }
+            }
             Some(ServiceFacts::Broker(facts)) if role == Some(Role::Master) => {
                 self.converge_master(at, instance, facts, &mut gate);
                 self.rewind(at, name);

@@ -11,6 +11,7 @@ use rocketmq_agent_domain::{
     health::report::InstanceReport,
     operations::precedence,
     register::document::intent::Aim,
+    topology::Mode,
     vocabulary::{BrokerName, HostName},
 };
 use std::time::Duration;
@@ -38,6 +39,8 @@ fn remedy(point: &Point) -> Option<(Option<HostName>, Command)> {
         "group-leaves" => ("group recommission", Command::Recommission(group()?)),
         "master-unreachable" => ("group promote", Command::Promote { group: group()?, accept_stale: false }),
         "waits-for-new-master" => ("group promote", Command::Promote { group: group()?, accept_stale: true }),
+        "waits-for-election" => ("group promote", Command::Promote { group: group()?, accept_stale: false }),
+        "half-converted" => ("cluster convert controller", Command::Convert(Mode::Controller)),
         "stopped-by-hand" => ("rocketmq-agent start", order(Order::Start)?),
         "waits-for-old-master" | "waits-for-slave" | "master-behind" => ("--accept-loss", order(Order::AcceptLoss)?),
         "waits-for-majority" => ("--admit", order(Order::Admit)?),
@@ -96,6 +99,7 @@ impl World {
             && document.trial().is_none()
             && placement.drained.is_empty()
             && placement.retiring.is_empty()
+            && placement.conversion.is_none()
             && self.previews.is_empty()
             && self.members().into_iter().all(host_is_whole)
             && placement.group_names().into_iter().all(group_is_whole)
@@ -124,7 +128,7 @@ impl World {
         let removes_host = self.document().intents().any(|it| matches!(it.aim, Aim::RemoveHost { .. }));
         match command {
             Command::Undrain(_) => !removes_host && self.hosts[at].undrained.is_none(),
-            Command::Recommission(_) => self.document().intents().next().is_none(),
+            Command::Recommission(_) | Command::Convert(_) => self.document().intents().next().is_none(),
             Command::Order(Order::Start, _) => is_free || self.document().upgrade().is_some(),
             Command::Confirm | Command::Order(Order::RestartNow, _) => true,
             _ => false,

@@ -1,4 +1,4 @@
-//! Simulates whole clusters in mode `2m-2s-sync`: operations, two operators, dying agents, power losses, partitions and
+//! Simulates whole clusters in mode `2m-2s-sync`, and their conversion: operations, two operators, dying agents, power losses, partitions and
 //! clock steps. The decisions are the product's. RocketMQ, the hosts, the register and the adapters in `agent/src` are
 //! models; each module says which is which. `make sim` runs many more seeds; `SEED=n make sim` replays one.
 
@@ -10,6 +10,8 @@ mod broker;
 mod clients;
 mod commands;
 mod converge;
+mod conversions;
+mod elections;
 mod liveness;
 mod probe;
 mod register;
@@ -18,7 +20,7 @@ mod terminal;
 mod world;
 
 use std::thread;
-use world::Tally;
+use world::{Checked, Tally, World};
 
 const DEFAULT_SEEDS: u64 = 120;
 /// From so many seeds on, the run uses all cores.
@@ -70,6 +72,12 @@ const EXPECTED: &[&str] = &[
     "sends came back by themselves",
     "sends came back by a command",
 ];
+/// The same for conversions.
+const EXPECTED_OF_CONVERSIONS: &[&str] =
+    &["conversion done", "conversion ended", "way back done", "election", "power loss", "partition", "agent dies"];
+
+/// Draws a cluster from a seed, and plays the seed on it.
+type Story = (fn(u64) -> World, fn(&mut World, u64) -> Checked);
 
 fn number(name: &str) -> Option<u64> {
     #[allow(clippy::disallowed_methods)]
@@ -77,11 +85,11 @@ fn number(name: &str) -> Option<u64> {
 }
 
 /// Plays these seeds. Returns what happened, and the seeds that broke a rule.
-fn play(seeds: impl Iterator<Item = u64>) -> (Tally, Vec<u64>) {
+fn play((cluster, story): Story, seeds: impl Iterator<Item = u64>) -> (Tally, Vec<u64>) {
     let (mut tally, mut failures) = (Tally::new(), Vec::new());
     for seed in seeds {
-        let mut world = schedule::cluster(seed);
-        if let Err(rule) = schedule::play(&mut world, seed) {
+        let mut world = cluster(seed);
+        if let Err(rule) = story(&mut world, seed) {
             println!("SEED={seed}: {}", rule.lines().next().unwrap());
             failures.push(seed);
         }
@@ -96,9 +104,19 @@ fn add(sum: &mut Tally, more: Tally) {
 
 #[test]
 fn operations_and_faults_lose_no_message_and_leave_no_dead_end() {
+    check((schedule::cluster, schedule::play), 1, EXPECTED);
+}
+
+#[test]
+fn conversions_and_faults_lose_no_message_and_leave_no_dead_end() {
+    check((conversions::cluster, conversions::play), 4, EXPECTED_OF_CONVERSIONS);
+}
+
+/// Plays a story on one in `share` of the seeds.
+fn check(story: Story, share: u64, expected: &[&str]) {
     if let Some(seed) = number("SEED") {
-        let mut world = schedule::cluster(seed);
-        let outcome = schedule::play(&mut world, seed);
+        let mut world = story.0(seed);
+        let outcome = story.1(&mut world, seed);
         println!("{}", world.trace.join("\n"));
         return outcome.unwrap_or_else(|rule| panic!("at {} s: {rule}", world.now.as_secs()));
     }
@@ -106,15 +124,15 @@ fn operations_and_faults_lose_no_message_and_leave_no_dead_end() {
     let threads = if count < LONG_RUN { 1 } else { thread::available_parallelism().map_or(1, usize::from) };
     let (mut tally, mut failures) = (Tally::new(), Vec::new());
     thread::scope(|scope| {
-        let share = |at| scope.spawn(move || play((first..first + count).skip(at).step_by(threads)));
+        let share = |at| scope.spawn(move || play(story, (first..first + count / share).skip(at).step_by(threads)));
         for share in (0..threads).map(share).collect::<Vec<_>>() {
             let (happened, failed) = share.join().unwrap();
             add(&mut tally, happened);
             failures.extend(failed);
         }
     });
-    println!("{count} seeds: {tally:?}");
+    println!("{} seeds: {tally:?}", count / share);
     assert!(failures.is_empty(), "these seeds break a rule; replay one with SEED=n: {failures:?}");
-    let missing: Vec<_> = EXPECTED.iter().filter(|what| !tally.contains_key(**what)).collect();
+    let missing: Vec<_> = expected.iter().filter(|what| !tally.contains_key(**what)).collect();
     assert!(first > 0 || count < DEFAULT_SEEDS || missing.is_empty(), "this never happened: {missing:?}");
 }

@@ -25,7 +25,7 @@ use std::{
     net::{IpAddr, SocketAddr},
 };
 
-fn fact<T>(known: Option<T>) -> Fact<T> {
+pub fn fact<T>(known: Option<T>) -> Fact<T> {
     known.map_or(Fact::Unknown(Text::fixed("no answer", "no answer")), Fact::Known)
 }
 
@@ -57,7 +57,9 @@ fn config(expected: &ExpectedBroker, process: &Process) -> BTreeMap<String, Stri
         (send_fence::KEY.name(), if process.refuses { FENCED } else { "0" }),
     ];
     config.extend(online.map(|(key, value)| (key.to_owned(), value.to_owned())));
-    if process.role == Role::Master {
+    if process.epoch.is_some() {
+        config.remove("brokerRole");
+    } else if process.role == Role::Master {
         config.insert(IN_SYNC_REPLICAS.to_owned(), process.waits_for.to_string());
     }
     config
@@ -68,6 +70,9 @@ impl World {
     pub fn probe(&self, at: usize, instance: &Instance) -> Option<ServiceFacts> {
         let name = instance.launch.instance.as_str();
         let (unit, process) = (self.unit(at, name)?, self.ask(at, at, name)?);
+        if instance.launch.role == Role::Controller {
+            return Some(ServiceFacts::Controller(Fact::Known(self.controller_facts(at, instance.address))));
+        }
         let Some(expected) = &instance.broker else {
             return Some(ServiceFacts::Namesrv(Fact::Known(BTreeSet::new()), None));
         };
@@ -84,7 +89,7 @@ impl World {
             config: Fact::Known(config(expected, process)),
             registered: namesrvs.map(|address| (*address, fact(self.registered(at, *address, name)))).collect(),
             pairs: expected.partners.iter().map(|partner| self.pair(at, process, partner, name)).collect(),
-            members: None,
+            members: expected.elections.as_ref().map(|it| self.member_facts(at, name, it)),
             unauthorized: None,
             permission: Some(if process.is_read_only { 4 } else { 6 }),
             missing_topics: BTreeSet::new(),
@@ -97,7 +102,10 @@ impl World {
         let IpAddr::V4(address) = namesrv.ip() else { return None };
         let namesrv = usize::from(address.octets()[3]) - 1;
         self.ask(at, namesrv, "namesrv")?;
-        Some((0..self.hosts.len()).filter_map(|host| self.ask(namesrv, host, group)?.registration.clone()).collect())
+        let mut all: Vec<&Process> = (0..self.hosts.len()).filter_map(|host| self.ask(namesrv, host, group)).collect();
+        // Of two masters, a NameServer keeps the one of the later election.
+        all.sort_by_key(|it| it.epoch);
+        Some(all.iter().filter_map(|it| it.registration.clone()).collect())
     }
 
     fn pair(&self, at: usize, own: &Process, partner: &Partner, group: &str) -> PairFacts {

@@ -123,6 +123,8 @@ pub fn kind(aim: &Aim) -> &'static str {
         Aim::Upgrade(upgrade) if upgrade.canary.is_some() => "canary upgrade",
         Aim::Upgrade(_) => "upgrade",
         Aim::Resync(_) => "resync",
+        Aim::Convert(mode) if mode.is_elected() => "conversion",
+        Aim::Convert(_) => "way back",
         Aim::Stop(_) => "stop",
         Aim::Start(_) => "start",
     }

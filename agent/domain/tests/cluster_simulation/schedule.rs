@@ -16,8 +16,13 @@ const INSTANT: Duration = TICK.saturating_mul(3);
 
 /// Returns two hosts, two with a witness, or three.
 pub fn cluster(seed: u64) -> World {
+    cluster_with(seed, None)
+}
+
+/// Does the same with this value of `rollout.restart`.
+pub fn cluster_with(seed: u64, restart: Option<&str>) -> World {
     let mut random = fastrand::Rng::with_seed(seed);
-    let restart = if random.u8(0..5) == 0 { "manual" } else { "auto" };
+    let restart = restart.unwrap_or(if random.u8(0..5) == 0 { "manual" } else { "auto" });
     let host = |number| format!("[[host]]\nname = \"vm{number}\"\naddress = \"10.0.0.{number}\"\n");
     let (shape, third) = match seed % 3 {
         0 => ("two hosts", String::new()),
@@ -116,7 +121,7 @@ impl World {
     }
 
     /// Lets some steps pass. Short pauses hit the first moments of an operation.
-    fn pause(&mut self, longest: u32) -> Checked {
+    pub fn pause(&mut self, longest: u32) -> Checked {
         let longest = if self.random.bool() { longest } else { 6 };
         let ticks = self.random.u32(1..=longest);
         self.run(ticks)
@@ -149,7 +154,7 @@ impl World {
         self.run(1)
     }
 
-    fn any_member(&mut self) -> usize {
+    pub fn any_member(&mut self) -> usize {
         let members = self.members();
         self.random.choice(members).unwrap()
     }
@@ -234,7 +239,7 @@ impl World {
     }
 
     /// A host loses its power, and boots while a second one has lost its power or its network.
-    fn blackout(&mut self) -> Checked {
+    pub fn blackout(&mut self) -> Checked {
         let (first, second) = (self.any_member(), self.any_member());
         if first == second || !self.hosts[first].is_on || !self.hosts[second].is_on || !self.may_lose_power() {
             return Ok(());
@@ -250,7 +255,7 @@ impl World {
         self.run(30)
     }
 
-    fn fault(&mut self) {
+    pub fn fault(&mut self) {
         let is_ill = |at: &usize| !self.hosts[*at].has_agent || self.hosts[*at].is_cut_off;
         let ill: Vec<usize> = (0..self.hosts.len()).filter(is_ill).collect();
         if let Some(at) = self.random.choice(ill).filter(|_| self.random.u8(0..5) < 3) {

@@ -4,6 +4,7 @@ use crate::{
     agent::Agent,
     broker::Unit,
     clients::Clients,
+    elections::Election,
     register::{Goal, Proposal},
 };
 use rocketmq_agent_domain::{
@@ -100,6 +101,7 @@ pub struct World {
     /// What operators have previewed, and when they agree to it.
     pub previews: Vec<(Duration, usize, Proposal)>,
     pub clients: Clients,
+    pub elections: BTreeMap<String, Election>,
     /// Instances of this release end before they answer.
     pub broken_release: Option<Version>,
     pub last_pid: u32,
@@ -123,6 +125,7 @@ impl World {
             history: vec![goal],
             previews: Vec::new(),
             clients: Clients::default(),
+            elections: BTreeMap::new(),
             broken_release: None,
             last_pid: 0,
             tally: Tally::new(),
@@ -195,6 +198,7 @@ impl World {
             }
             self.supervise(at);
         }
+        self.elect();
         self.replicate();
         self.send();
         self.consume();

@@ -35,12 +35,15 @@ fn running(topology: &Topology, placement: &Placement) -> Found {
             tables: Tables::default(),
         }
     });
+    let is_inside = placement.controllers.iter().any(|seat| seat.in_namesrv);
     Found {
         cluster: topology.name.clone(),
         version: topology.version,
         namesrvs: namesrv_addresses(topology, placement, |host| host.address)
             .into_iter()
-            .map(|it| (it, BTreeMap::new()))
+            .map(|it| {
+                (it, is_inside.then(|| ("enableControllerInNamesrv".into(), "true".into())).into_iter().collect())
+            })
             .collect(),
         brokers: brokers.collect(),
         access_key: topology.acl.as_ref().map(|acl| acl.access_key.clone()),
@@ -62,7 +65,7 @@ fn the_file_of_a_cluster_that_runs_places_and_sets_what_runs() {
     for example in fs::read_dir(examples).unwrap() {
         let path = example.unwrap().path();
         let (topology, mut placement, found) = of(&fs::read_to_string(&path).unwrap());
-        if topology.mode.is_elected() {
+        if topology.mode.is_raft() {
             assert_eq!(cluster_file(&found), Err(ImportError::Elected(topology.mode)));
             continue;
         }
@@ -77,7 +80,9 @@ fn the_file_of_a_cluster_that_runs_places_and_sets_what_runs() {
         assert_eq!((same, again.mode), (placement, topology.mode), "{}:\n{}", path.display(), made.text);
         let is_of_secrets =
             |note: &str| note.ends_with("is a secret and was left out") || note.contains("plain_acl.yml");
-        assert!(made.notes.iter().all(|note| is_of_secrets(note)), "{:#?}", made.notes);
+        let (of_controllers, others): (Vec<_>, Vec<_>) = made.notes.iter().partition(|it| it.contains("dledger-n2"));
+        assert!(others.iter().all(|note| is_of_secrets(note)), "{:#?}", made.notes);
+        assert_eq!(of_controllers.len(), usize::from(topology.mode.has_controllers()));
         // The import leaves out only values that are RocketMQ's default. The agent manages a flush mode that is left out.
         for (again, before) in found_again.brokers.iter().zip(&found.brokers) {
             let is_managed = flush::is_switchable(&again.config) && Flush::of(&before.config) != Some(Flush::Sync);

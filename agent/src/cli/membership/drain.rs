@@ -1,6 +1,6 @@
 //! `host drain` and `host undrain`: let a host be switched off for a while without any client noticing.
 
-use super::Drain;
+use super::{Drain, switchover::announce};
 use crate::{
     cli::{
         audited::Audited,
@@ -60,6 +60,8 @@ impl Committed {
         let operation = Operation::Drain { host: host.clone(), drained, force };
         operation.carried_out(document.text(), &topology, document.placement())?;
         let is_whole = document.placement().drained.contains_key(&host) || self.others_are_ready(&host).await?;
+        let moves = self.elections_off(&host).await?;
+        announce(&moves)?;
         let is_outage = effects(&document, &topology, &host)? | hides_a_group(&document, &host)?;
         if (is_outage || !is_whole) && !accept_outage {
             complain(text!(
@@ -72,6 +74,7 @@ impl Committed {
         if let Some(code) = how.ends_here()? {
             return Ok(code);
         }
+        self.hand_over(moves, &how).await?;
         // The same command again only follows the drain.
         if operation.carried_out(document.text(), &topology, document.placement())?.1 != *document.placement() {
             self.commit(operation, None, &how.message).await?;
@@ -206,7 +209,7 @@ impl Committed {
 fn effects(document: &Document, topology: &Topology, host: &HostName) -> anyhow::Result<bool> {
     let placement = document.placement();
     let stays = |other: &HostName| other != host && !placement.drained.contains_key(other);
-    let mut masters = placement.brokers.iter().filter(|seat| seat.broker_id == MASTER_ID);
+    let mut masters = placement.brokers.iter().filter(|seat| seat.elected || seat.broker_id == MASTER_ID);
     let has_others = masters.any(|seat| stays(&seat.host) && !placement.retiring.contains_key(&seat.group));
     let waits = topology.needs_every_slave();
     let is_strict = waits && topology.sync == SyncPolicy::Strict;
@@ -222,6 +225,12 @@ fn effects(document: &Document, topology: &Topology, host: &HostName) -> anyhow:
             "{group}：它在 {host} 上的主节点不再接收消息，客户端会发送到其他主节点"
         );
         say(&words)?;
+    }
+    for group in placement.brokers_on(host).filter(|seat| seat.elected).map(|seat| &seat.group) {
+        say(text!(
+            "{group}: when {host} goes off, sends can fail for some seconds, until the controllers drop its member there",
+            "{group}：{host} 关闭时，在 controller 去掉它在那里的成员之前，发送可能失败几秒钟"
+        ))?;
     }
     for (group, master) in placement.slaves_on(host).filter(|(_, master)| waits && stays(master)) {
         let words = match topology.version.is_5() {

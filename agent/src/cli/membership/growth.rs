@@ -17,11 +17,12 @@ use rocketmq_agent_domain::{
     health::fence::Fence,
     language::Text,
     operations::{
+        conversion::with_broker_host,
         membership::{Operation, OperationError},
         precedence,
         step::{Amendment, Edit},
     },
-    placement::drained::Drained,
+    placement::{PlacementError, drained::Drained},
     register::{document::intent::Aim, protocol::Protocol},
     vocabulary::BrokerName,
 };
@@ -54,7 +55,10 @@ impl Committed {
         if self.topology()?.host(&host).is_some() {
             return Err(OperationError::KnownHost(host).into());
         }
-        let text = with_host(self.held.document().text(), &host, &address, zone.as_ref()).context(UNREADABLE)?;
+        let mut text = with_host(self.held.document().text(), &host, &address, zone.as_ref()).context(UNREADABLE)?;
+        if self.topology()?.mode.has_controllers() {
+            text = with_broker_host(&text, &host).context(UNREADABLE)?;
+        }
         if let Some(code) = self.grow(text, groups).await? {
             return Ok(code);
         }
@@ -114,7 +118,7 @@ impl Committed {
         // Masters stop waiting for the slaves of this host before those stop.
         let drain = Operation::Drain { host: host.clone(), drained: Drained::default(), force: false };
         drain.carried_out(self.held.document().text(), &topology, &placement)?;
-        let mut moves = Vec::new();
+        let mut moves = self.elections_off(&host).await?;
         for group in masters {
             let Some(slave) = placement.members(&group).find(|seat| seat.host != host) else {
                 bail!(text!(
@@ -124,7 +128,11 @@ impl Committed {
             };
             moves.push((group.clone(), slave.host.clone()));
         }
-        without_host(self.document().text(), &host).context(UNREADABLE)?;
+        let text = without_host(self.document().text(), &host).context(UNREADABLE)?;
+        if topology.mode.has_controllers() {
+            // Too few hosts may be left for the controllers, or for the members of a group.
+            self.edited(text)?;
+        }
         say(text!(
             "{host} leaves the cluster file when its clients have left; other hosts then copy the messages of its groups",
             "客户端离开之后，{host} 会离开集群文件；其他主机随后复制它的组的消息"
@@ -162,6 +170,12 @@ impl Committed {
                 self.amend(Amendment { edit: Edit::Nothing, intents, message }).await?;
             }
             return self.follow(intent, &how).await;
+        }
+        if document.placement().conversion.is_some() {
+            return Err(PlacementError::HalfConverted.into());
+        }
+        if document.placement().has_controllers(&group) {
+            all_speak(&self.hosts, Protocol::CONVERSIONS)?;
         }
         let retire = Operation::Retire { group: group.clone(), why: how.message.clone() };
         retire.carried_out(document.text(), &self.topology()?, document.placement())?;

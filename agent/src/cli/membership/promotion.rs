@@ -57,7 +57,7 @@ fn given_up(lost: &HostName, document: &Document) -> Text {
 
 impl How {
     /// Asks, unless the flags answer. Returns the exit status if the command ends here.
-    fn refusal(&self, lost: Option<&HostName>) -> anyhow::Result<Option<ExitCode>> {
+    pub(super) fn refusal(&self, lost: Option<&HostName>) -> anyhow::Result<Option<ExitCode>> {
         let Some(lost) = lost else { return self.planned.ends_here() };
         if self.planned.yes && !self.planned.dry_run && !self.accept_loss {
             complain(text!(
@@ -146,11 +146,23 @@ impl Committed {
             ))?,
         }
         self.can_take_over(&moves, Waived { stale: how.accept_stale, lost_topics: how.accept_lost_topics }).await?;
+        let elections = match &operation {
+            Operation::Replace { lost: host, .. } => self.elections_off(host).await?,
+            _ => Vec::new(),
+        };
+        announce(&elections)?;
         if next.text != before.text() {
             self.preview(&next)?;
         }
+        if next.placement.controllers != before.placement().controllers {
+            say(text!(
+                "the other controllers, and then the brokers, need a restart to know the new controller. Until then, another loss stops elections",
+                "其他 controller 以及之后的 broker 需要重启才能认识新的 controller。在此之前，再丢失一台主机就无法选举"
+            ))?;
+        }
         if let (None, Operation::Replace { lost: host, by, address, .. }) = (&lost, operation.clone()) {
             // Its masters hand over first, so that nothing is lost that only they have.
+            let moves = [moves, elections].concat();
             return self.submit(Aim::Replace { host, by, address, moves }, Edit::Nothing, &how.planned).await;
         }
         interruptions(before, &operation).into_iter().try_for_each(say)?;
@@ -175,7 +187,7 @@ impl Committed {
         Ok(code)
     }
 
-    async fn until_promoted(&self, moves: &[Move]) -> anyhow::Result<ExitCode> {
+    pub(super) async fn until_promoted(&self, moves: &[Move]) -> anyhow::Result<ExitCode> {
         for next @ (group, host) in moves {
             self.watch(&format!("promote-{group}"), |sight| Ok(Verdict::over_if(leads(&sight.report, next)))).await?;
             say(text!("{group}: {host} is its master", "{group}：{host} 是它的主节点"))?;

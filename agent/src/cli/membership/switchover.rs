@@ -15,6 +15,7 @@ use rocketmq_agent_domain::{
         upgrade::unready,
         waiver::Waived,
     },
+    placement::PlacementError,
     register::document::intent::{Aim, Move},
     vocabulary::{BrokerName, HostName, Role},
 };
@@ -45,7 +46,7 @@ impl Committed {
             return self.follow(intent, &how).await;
         }
         self.is_free()?;
-        let heir = match self.topology()?.mode.is_elected() {
+        let heir = match self.document().placement().is_elected(&group) {
             true => self.elected_heir(&group, to).await?,
             false => Some(self.placed_heir(&group, to).await?),
         };
@@ -61,6 +62,9 @@ impl Committed {
             return self.follow(intent, &how).await;
         }
         self.is_free()?;
+        if self.document().placement().conversion.is_some() {
+            return Err(PlacementError::HalfConverted.into());
+        }
         let is_elected = self.topology()?.mode.is_elected();
         let moves = if is_elected { spread(self.elected().await?) } else { balance(self.document().placement()) };
         if moves.is_empty() {
@@ -73,7 +77,7 @@ impl Committed {
 
     pub(super) async fn move_masters(self, aim: Aim, how: Planned) -> anyhow::Result<ExitCode> {
         announce(aim.moves())?;
-        if let (Some((first, _)), false) = (aim.moves().first(), self.topology()?.mode.is_elected()) {
+        if let Some((first, _)) = aim.moves().first().filter(|it| !self.document().placement().is_elected(&it.0)) {
             self.can_take_over(aim.moves(), Waived::default()).await?;
             self.can_spare(first).await?;
             say(text!(

@@ -16,6 +16,7 @@ use crate::{
 use anyhow::{Context, bail};
 use rocketmq_agent_domain::{
     health::cluster::ClusterReport,
+    language::Text,
     operations::{
         membership::Operation,
         precedence,
@@ -160,8 +161,24 @@ impl Committed {
         Ok(write!(io::stdout(), "{}", safe(&changes::between(self.document(), next)?))?)
     }
 
+    /// Does the same for an operation that restarts the brokers itself.
+    pub fn preview_files(&self, next: &Cluster) -> anyhow::Result<()> {
+        Ok(write!(io::stdout(), "{}", safe(&changes::of_files(self.document(), next)?.0))?)
+    }
+
     /// Asks, commits an intent with its first edit, and follows it to its end.
     pub async fn submit(mut self, aim: Aim, edit: Edit, how: &Planned) -> anyhow::Result<ExitCode> {
+        self.carry_out(aim, edit, how, None).await
+    }
+
+    /// Does the same, and prints what a person has to do once the intent is committed.
+    pub async fn carry_out(
+        &mut self,
+        aim: Aim,
+        edit: Edit,
+        how: &Planned,
+        to_do: Option<Text>,
+    ) -> anyhow::Result<ExitCode> {
         self.is_free()?;
         all_speak(&self.hosts, Protocol::INTENTS)?;
         if self.document().trial().is_some() && !matches!(aim, Aim::Stop(_) | Aim::Start(_) | Aim::Resync(_)) {
@@ -183,6 +200,7 @@ impl Committed {
             "the agents carry out {name}, also if this command ends; `rocketmq-agent operation abort {name}` stops them",
             "agent 会执行 {name}，即使这个命令结束；`rocketmq-agent operation abort {name}` 可以终止"
         ))?;
+        to_do.into_iter().try_for_each(say)?;
         self.until_ended(intent).await
     }
 
@@ -214,6 +232,11 @@ impl Committed {
         }
         apply::send(&self.client, &Apply { base: Some(self.held.mark().hash), author: author(), ..apply }, &absent)
             .await?;
+        self.refresh().await
+    }
+
+    /// Reads the document that is in force now.
+    pub async fn refresh(&mut self) -> anyhow::Result<()> {
         self.held = newest(&self.client).await?;
         Ok(())
     }

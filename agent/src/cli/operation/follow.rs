@@ -115,7 +115,8 @@ impl Committed {
             milestones(now, document, report).into_iter().filter(|it| said.insert(it.clone())).try_for_each(say)?;
             Ok(match now.outcome {
                 Some(_) => Verdict::Over(now.clone()),
-                None if report.silent().next().is_some() => Verdict::Waits,
+                // A conversion waits for its witness.
+                None if report.silent().next().is_some() && !matches!(now.aim, Aim::Convert(_)) => Verdict::Waits,
                 None => Verdict::Runs,
             })
         };
@@ -141,6 +142,7 @@ impl Committed {
                     "{group} 已离开集群；它的存储保留在 {hosts}"
                 )
             }
+            Aim::Convert(mode) => text!("the cluster runs in mode {mode}", "集群以 {mode} 模式运行"),
             Aim::Stop(_) => text!("all instances are stopped", "所有实例都已停止"),
             Aim::Start(_) => text!("all instances are running", "所有实例都在运行"),
             _ => text!("{} is done", "{} 已完成", aim.name()),

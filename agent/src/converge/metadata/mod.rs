@@ -1,10 +1,14 @@
-//! Creates the topics, consumer groups and users that this host's brokers lack. It never deletes any.
+//! Creates the topics, consumer groups, users and offsets that this host's brokers lack. It never deletes any.
 
 mod declared;
 pub(super) mod former_masters;
+pub(super) mod heirs;
 pub mod new_masters;
+pub(super) mod offsets;
 
 use super::Jvm;
+use crate::rocketmq::remoting::Broker;
+use rocketmq_agent_domain::{desired::ExpectedBroker, placement::MASTER_ID, vocabulary::Fact};
 use std::time::Duration;
 
 const TIMEOUT: Duration = Duration::from_secs(5);
@@ -17,4 +21,12 @@ pub(super) async fn run(mut jvm: Jvm) {
             new_masters::converge(&jvm, &goal.desired, instance).await;
         }
     }
+}
+
+/// Returns the other member that a NameServer lists as the master.
+fn master(jvm: &Jvm, expected: &ExpectedBroker) -> Option<Broker> {
+    let facts = jvm.facts()?;
+    let listed = facts.registered.values().filter_map(Fact::known).find_map(|all| all.get(&MASTER_ID))?;
+    let master = expected.others().into_iter().find(|it| it.client_address.to_string() == *listed)?;
+    Some(Broker::new(&jvm.client, master.address.to_string(), TIMEOUT))
 }

@@ -72,6 +72,10 @@ pub enum RequestCode {
     ControllerGetMetadataInfo = 1005,
     /// Reads which members of groups are in sync (leader of the controllers).
     ControllerGetSyncStateData = 1006,
+    /// Reads the offsets at which the masters of its group began (broker with controllers).
+    GetBrokerEpochCache = 1007,
+    /// Forgets members of a group (leader of the controllers).
+    CleanBrokerData = 1011,
     /// Creates a user (broker with ACL 2.0).
     AuthCreateUser = 3001,
     /// Changes a user's password (broker with ACL 2.0).
@@ -125,6 +129,8 @@ impl RequestCode {
             Self::ControllerElectMaster => "CONTROLLER_ELECT_MASTER",
             Self::ControllerGetMetadataInfo => "CONTROLLER_GET_METADATA_INFO",
             Self::ControllerGetSyncStateData => "CONTROLLER_GET_SYNC_STATE_DATA",
+            Self::GetBrokerEpochCache => "GET_BROKER_EPOCH_CACHE",
+            Self::CleanBrokerData => "CLEAN_BROKER_DATA",
             Self::AuthCreateUser => "AUTH_CREATE_USER",
             Self::AuthUpdateUser => "AUTH_UPDATE_USER",
             Self::AuthListUser => "AUTH_LIST_USER",

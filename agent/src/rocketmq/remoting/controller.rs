@@ -2,7 +2,7 @@
 //! master. Only the leader knows the groups; the others refuse with CONTROLLER_NOT_LEADER. The codes have this meaning
 //! from 5.1.1 on.
 
-use super::{Client, RemotingError, Request, RequestCode, endpoint::Endpoint, json};
+use super::{Broker, Client, RemotingError, Request, RequestCode, endpoint::Endpoint, json};
 use serde::Deserialize;
 use std::{collections::BTreeMap, time::Duration};
 
@@ -28,6 +28,35 @@ pub struct SyncState {
     /// Members that have all acknowledged messages. Only one of them can be elected.
     #[serde(deserialize_with = "json::or_default")]
     pub in_sync_replicas: Vec<Replica>,
+    #[serde(deserialize_with = "json::or_default")]
+    pub not_in_sync_replicas: Vec<Replica>,
+    /// The member that was elected last. It may be dead.
+    pub master_broker_id: Option<u64>,
+}
+
+/// The time of one master in the log of its group.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Deserialize)]
+#[serde(rename_all = "camelCase", default)]
+pub struct Epoch {
+    pub epoch: u32,
+    pub start_offset: u64,
+}
+
+#[derive(Default, Deserialize)]
+#[serde(rename_all = "camelCase", default)]
+struct Epochs {
+    #[serde(deserialize_with = "json::or_default")]
+    epoch_list: Vec<Epoch>,
+}
+
+impl Broker {
+    /// Returns the epochs of a member, oldest first (code 1007).
+    ///
+    /// # Errors
+    /// Those of [`Client::call`], and [`RemotingError::Malformed`] for an unexpected body.
+    pub async fn epochs(&self) -> Result<Vec<Epoch>, RemotingError> {
+        Ok(self.endpoint.read::<Epochs>(Request::new(RequestCode::GetBrokerEpochCache)).await?.epoch_list)
+    }
 }
 
 /// A member of a group.
@@ -76,6 +105,19 @@ impl Controller {
         let request =
             Request::new(RequestCode::ControllerGetSyncStateData).body(format!("[{}]", names.join(",")).into_bytes());
         Ok(self.endpoint.read::<SyncStates>(request).await?.replicas_info_table)
+    }
+
+    /// Forgets these members. A group without members is forgotten too (code 1011).
+    ///
+    /// # Errors
+    /// See [`Client::call`]. The leader refuses while one of them is alive.
+    pub async fn forget(&self, cluster: &str, group: &str, members: &[u64]) -> Result<(), RemotingError> {
+        let request = Request::new(RequestCode::CleanBrokerData)
+            .field("clusterName", cluster)
+            .field("brokerName", group)
+            .field("brokerControllerIdsToClean", members.iter().map(u64::to_string).collect::<Vec<_>>().join(";"))
+            .field("isCleanLivingBroker", false);
+        self.endpoint.call(request).await.map(drop)
     }
 
     /// Makes this member the master if it is in sync (code 1002).

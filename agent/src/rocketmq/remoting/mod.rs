@@ -67,7 +67,7 @@ mod wake_up;
 pub use broker::{Broker, offsets_of};
 pub use client::{Client, Request};
 pub use code::{RequestCode, ResponseCode};
-pub use controller::{Controller, ControllerMetadata, Replica, SyncState};
+pub use controller::{Controller, ControllerMetadata, Epoch, Replica, SyncState};
 pub use credential::Credential;
 pub use error::{Malformation, RemotingError};
 pub use frame::{DEFAULT_FRAME_LIMIT, FrameCodec, FrameError, LARGEST_FRAME_LIMIT, RemotingCommand};

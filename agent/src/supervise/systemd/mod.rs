@@ -18,7 +18,7 @@ mod units;
 mod view;
 
 pub use clock::clock_is_synchronised;
-pub use own::{limit_memory, start_agent};
+pub use own::{lacks_unit, limit_memory, start_agent};
 pub use release::{fit_packaged_units, misfits, release, release_for};
 
 use self::{

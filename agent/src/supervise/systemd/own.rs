@@ -4,7 +4,7 @@
 
 use super::{
     ANSWER, SupervisorError,
-    bus::{self, ManagerProxy, ServiceProxy, Snapshot},
+    bus::{self, ManagerProxy, ServiceProxy, Snapshot, UnitProxy},
     journal, manager, release,
 };
 use crate::host::clock;
@@ -29,6 +29,16 @@ pub async fn limit_memory(unit: &str, has_jvms: bool) {
     if let Err(error) = set(unit, has_jvms).await {
         warn!("the agent's memory is not limited: {:#}", anyhow::Error::from(error));
     }
+}
+
+/// Returns whether systemd says that it has no file for a unit.
+pub async fn lacks_unit(unit: &str) -> bool {
+    let state = async {
+        let (connection, path) = (Builder::system().method_timeout(ANSWER).build().await?, bus::path(unit));
+        let unit = UnitProxy::builder(&connection).path(path.as_str()).cache_properties(CacheProperties::No);
+        unit.build().await?.load_state().await
+    };
+    state.await.is_ok_and(|state| state == "not-found")
 }
 
 /// Enables the agent's unit and waits until it is up. `anew` restarts one that runs, as it has other files now.

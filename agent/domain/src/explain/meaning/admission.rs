@@ -8,6 +8,10 @@ meanings! {
         "Before a member starts, its commit log is compared with the other member's." => "一个成员的 commit log 在启动前正在与另一个成员的比较。",
         "It starts in a moment. A large log takes some seconds." => "它马上会启动；大的日志要几秒。",
         "Wait." => "等待。";
+    "half-converted":
+        "A conversion between a mode with slaves and the mode `controller` has not ended." => "带从节点的模式与 `controller` 模式之间的转换还没有结束。",
+        "No change is rolled out, no host can be drained, and no group can be added." => "更改不会滚动生效，主机不能进入维护，也不能增加组。",
+        "Run `rocketmq-agent cluster convert MODE` with the mode that all groups should have." => "运行 `rocketmq-agent cluster convert MODE`，写上所有组应有的模式。";
     "logs-not-compared":
         "The agents could not compare the commit logs of two running members for some minutes." => "agent 已经几分钟无法比较两个运行中成员的 commit log。",
         "RocketMQ does not notice when they differ, so nobody would." => "两者不同时 RocketMQ 不会发现，所以没有人会发现。",
@@ -96,6 +100,14 @@ meanings! {
         "A broker asks the other config host whether its place is still on this host." => "broker 在询问另一台配置主机，它在这里的位置是否还有效。",
         "Another host may have taken over while this one was down." => "它的主机可能在离开期间被接替了。",
         "Start the agent on the other host. After a minute without an answer, the broker starts." => "启动另一台主机上的 agent；一分钟没有回答之后 broker 会启动。";
+    "waits-for-controllers":
+        "No controller leads, so a member does not learn who the master of its group is." => "没有 controller 是 leader，成员无法得知它的组的主节点是谁。",
+        "A broker that starts without a controller never registers. Running masters go on, but none is elected." => "在没有 controller 时启动的 broker 永远不会注册。运行中的主节点继续工作，但不会有选举。",
+        "Start the hosts of the controllers. Most of them must run." => "启动 controller 所在的主机。它们中的多数必须在运行。";
+    "waits-for-election":
+        "A member may lack acknowledged messages, so it starts only as the slave of another one." => "成员可能缺少已确认的消息，所以它只能作为另一个成员的从节点启动。",
+        "The controllers could otherwise elect it, and the other members would cut those messages off." => "否则 controller 可能选中它，其他成员就会截掉那些消息。",
+        "Wait, or start the host of the last master. If that host is lost: `rocketmq-agent group promote GROUP`." => "等待，或启动上一个主节点所在的主机。如果那台主机已经丢失：`rocketmq-agent group promote GROUP`。";
     "waits-for-majority":
         "Too few config hosts confirm that a broker's place is still on this host." => "说明 broker 在这里的位置是否还有效的配置主机太少。",
         "Another host may have taken over while this one was down. A second master would split the messages." => "它的主机可能在离开期间被接替了；第二个主节点会把消息分开。",

@@ -121,6 +121,11 @@ findings! {
         "finish the work on the host, or run `rocketmq-agent host undrain HOST`"
         => "它的主机仍在维护中，本应在 {until} 恢复",
         "完成主机上的工作，或运行 `rocketmq-agent host undrain HOST`";
+    HALF_CONVERTED: "half-converted",
+        "the cluster is half converted, so some groups may have no automatic failover",
+        "`rocketmq-agent cluster convert controller` finishes the conversion, `cluster convert 2m-2s-sync` goes back"
+        => "集群只转换了一部分，有些组可能不会自动故障转移",
+        "`rocketmq-agent cluster convert controller` 完成转换，`cluster convert 2m-2s-sync` 退回";
     GROUP_LEAVES: "group-leaves",
         "{group} is being removed: clients send to the other groups, and read what is left on this one",
         "`rocketmq-agent group remove {group}` finishes it, `group recommission {group}` keeps the group"

@@ -1,6 +1,7 @@
 //! Finds where a cluster differs from its new cluster file, by reading the file as the agent does.
 
 use super::{
+    controllers,
     found::{Found, Running},
     settings::set_of_namesrv,
 };
@@ -56,6 +57,7 @@ pub(super) fn differences(found: &Found, text: &str) -> Vec<Text> {
         false => text!("{}: {key}", "{}：{key}", Text::join(&brokers, ", ")),
     }));
     all.extend(of_namesrvs(found, text, &topology, &placement));
+    all.extend(controllers::hand_over(&topology, &placement));
     let is_new = |seat: &&BrokerSeat| {
         !found.brokers.iter().any(|broker| broker.group == seat.group && broker.role() == seat.role())
     };
@@ -97,11 +99,14 @@ fn of_keys(broker: &Running, rendered: &Config, topology: &Topology) -> Vec<Text
         let is_managed = key == flush::KEY && flush::is_switchable(rendered);
         let is_of_acl = topology.acl.is_some() && acl::derived_key(key).is_some();
         let follows_port = key == "haListenPort" && is == (u32::from(broker.address.port()) + 1).to_string();
-        if TOLD_APART.contains(&key.as_str()) || holds_secret(key) || is_managed || is_of_acl || follows_port {
+        let is_elected = broker.role() == Role::Member && ["brokerId", "brokerRole"].contains(&key.as_str());
+        let is_told_apart = TOLD_APART.contains(&key.as_str()) || holds_secret(key);
+        if is_told_apart || is_managed || is_of_acl || follows_port || is_elected {
             return None;
         }
         let gets = match (rendered.get(key), catalogue::standing(File::Broker, key, version)) {
             (Some(value), _) => value.as_str(),
+            (None, _) if catalogue::quirks::is_unlisted_default(key, is) => return None,
             (None, Standing::Known(key) | Standing::Neighbours(key, _)) => key.default,
             (None, _) => {
                 return Some(text!(

@@ -53,7 +53,11 @@ pub struct Found {
 
 impl Running {
     pub(super) fn role(&self) -> Role {
-        if self.id == MASTER_ID { Role::Master } else { Role::Slave }
+        match self.id {
+            _ if self.config.get("enableControllerMode").is_some_and(|it| it.trim() == "true") => Role::Member,
+            MASTER_ID => Role::Master,
+            _ => Role::Slave,
+        }
     }
 
     /// Returns the address at which the other hosts reach its host.
@@ -81,6 +85,7 @@ impl Found {
     /// Returns the names of all hosts, by the address that the other hosts use.
     pub(super) fn hosts(&self) -> BTreeMap<IpAddr, HostName> {
         let addresses = self.brokers.iter().map(Running::host).chain(self.namesrvs.keys().map(|it| self.host(it.ip())));
+        let addresses = addresses.chain(super::controllers::ports(self).into_keys());
         let named = addresses.collect::<BTreeSet<IpAddr>>().into_iter().zip(1..).map(|(address, number)| {
             let given = self.names.iter().find(|(ip, _)| self.host(**ip) == address).map(|(_, name)| name.clone());
             Some((address, given.or_else(|| format!("host{number}").parse().ok())?))

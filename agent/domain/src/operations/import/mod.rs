@@ -2,6 +2,7 @@
 //! and where the cluster differs from it.
 
 mod access;
+mod controllers;
 mod declared;
 mod differences;
 mod found;
@@ -31,7 +32,7 @@ const HEAD: &str = include_str!("head.toml");
 /// Why a cluster file cannot be created.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum ImportError {
-    /// The brokers elect their master, and only their own files contain the members' numbers.
+    /// The brokers use DLedger, and only their own files contain the members' numbers.
     #[error("{}", text!("these brokers elect their master: start from the example for mode {_0}", "这些 broker 自己选举主节点：请从 {_0} 模式的示例开始"))]
     Elected(Mode),
     /// The file would not restrict access as the brokers do.
@@ -53,7 +54,7 @@ pub struct Imported {
 /// The file for this kind of cluster cannot be created from outside, or would not restrict access as the brokers do.
 pub fn cluster_file(found: &Found) -> Result<Imported, ImportError> {
     let mode = found.mode();
-    if mode.is_elected() {
+    if mode.is_raft() {
         return Err(ImportError::Elected(mode));
     }
     let generation = generation(found)?;
@@ -95,16 +96,17 @@ fn written(found: &Found, generation: Option<Generation>, refused: &BTreeSet<&st
     put(&mut file, &["namesrv", "hosts"], names(found.namesrvs.keys().map(|it| found.host(it.ip())).collect()));
     let with_brokers = names(found.brokers.iter().map(Running::host).collect());
     let groups: BTreeSet<&BrokerName> = found.brokers.iter().map(|broker| &broker.group).collect();
-    if groups.len() != with_brokers.len() {
+    if groups.len() != with_brokers.len() || mode.is_elected() {
         put(&mut file, &["cluster", "groups"], i64::try_from(groups.len()).unwrap_or(i64::MAX));
     }
     if with_brokers.len() != hosts.len() {
         put(&mut file, &["broker", "hosts"], with_brokers);
     }
     ports.write(&mut file);
+    notes.extend(controllers::write(found, &hosts, &mut file));
     let mut brokers: Vec<&Running> = found.brokers.iter().collect();
     // The file only sets first ports; further ones are counted up in the order of the groups.
-    brokers.sort_by_key(|broker| (broker.id, broker.address.port(), &broker.group));
+    brokers.sort_by_key(|broker| (broker.id * u64::from(!mode.is_elected()), broker.address.port(), &broker.group));
     settings::write_of_namesrvs(found, refused, &mut file);
     let own = settings::write(&brokers, found.version, refused, &mut file);
     let tables = hosts.iter().map(|(address, name)| {
@@ -125,9 +127,11 @@ fn written(found: &Found, generation: Option<Generation>, refused: &BTreeSet<&st
         own.iter().filter(|(it, _)| it.group == *group).map(|(it, _)| it.host()).collect::<BTreeSet<_>>().len()
     };
     let members = own.iter().map(|(broker, _)| hosts_of(&broker.group)).max();
-    let slaves = members.filter(|_| mode.has_slaves()).map(|members| members.saturating_sub(1).max(1));
-    if let Some(slaves) = slaves.filter(|slaves| *slaves > 1) {
-        put(&mut file, &["cluster", "slaves"], slaves as i64);
+    let slaves = members.filter(|_| mode.has_slaves() || mode.is_elected()).map(|it| it.saturating_sub(1).max(1));
+    match slaves {
+        Some(slaves) if mode.is_elected() => put(&mut file, &["cluster", "members"], slaves as i64 + 1),
+        Some(slaves @ 2..) => put(&mut file, &["cluster", "slaves"], slaves as i64),
+        _ => {}
     }
     file.insert("group".to_owned(), group_tables(&own, &hosts, slaves.unwrap_or_default()));
     notes.extend(declared::write(found, &mut file));
@@ -182,7 +186,7 @@ fn group_tables(own: &[Own<'_>], hosts: &BTreeMap<IpAddr, HostName>, slaves: usi
         let mut members: Vec<_> = own.iter().filter(|(broker, _)| broker.group == *group).collect();
         members.sort_by_key(|(broker, _)| broker.id);
         // The first host in the list is the master's, so a slave without a master is not pinned.
-        if members.first().is_some_and(|(first, _)| first.role() == Role::Master) {
+        if members.first().is_some_and(|(first, _)| first.role() != Role::Slave) {
             let mut seen = BTreeSet::new();
             let others = members.iter().copied().chain(own).filter_map(|(broker, _)| hosts.get(&broker.host()));
             let names = others.filter(|host| seen.insert(*host)).take(1 + slaves);
@@ -190,7 +194,9 @@ fn group_tables(own: &[Own<'_>], hosts: &BTreeMap<IpAddr, HostName>, slaves: usi
         }
         members.dedup_by_key(|(broker, _)| broker.role());
         for (broker, config) in members {
-            settings::put_keys(&mut table, &[&broker.role().to_string(), "config"], config);
+            let role = broker.role().to_string();
+            let path: &[&str] = if broker.role() == Role::Member { &["config"] } else { &[&role, "config"] };
+            settings::put_keys(&mut table, path, config);
         }
         Value::Table(table)
     };

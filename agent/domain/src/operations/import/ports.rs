@@ -1,28 +1,29 @@
 //! The ports of running instances. The file sets the first port of each kind on a host, and the others follow from it.
 
-use super::{found::Found, put};
+use super::{controllers, found::Found, put};
 use crate::vocabulary::Role;
 use std::{collections::BTreeMap, net::IpAddr};
 use toml::Table;
 
 /// The keys in the file.
-const KEYS: [[&str; 2]; 3] = [["namesrv", "port"], ["broker", "port"], ["broker", "slave_port"]];
+const KEYS: [[&str; 2]; 4] =
+    [["namesrv", "port"], ["broker", "port"], ["broker", "slave_port"], ["controller", "port"]];
 
-/// The lowest port on each host: of its NameServer, its masters and its slaves.
-pub(super) struct Ports([BTreeMap<IpAddr, u16>; 3]);
+/// The lowest port on each host: of its NameServer, its masters or members, its slaves and its controller.
+pub(super) struct Ports([BTreeMap<IpAddr, u16>; 4]);
 
 impl Ports {
     pub(super) fn of(found: &Found) -> Self {
-        let brokers = |role| {
-            let brokers = found.brokers.iter().filter(move |broker| broker.role() == role);
+        let brokers = |are_slaves| {
+            let brokers = found.brokers.iter().filter(move |broker| (broker.role() == Role::Slave) == are_slaves);
             lowest(brokers.map(|broker| (broker.host(), broker.address.port())))
         };
         let namesrvs = found.namesrvs.keys().map(|it| (found.host(it.ip()), it.port()));
-        Self([lowest(namesrvs), brokers(Role::Master), brokers(Role::Slave)])
+        Self([lowest(namesrvs), brokers(false), brokers(true), controllers::ports(found)])
     }
 
     /// Returns the ports of the first host, which become the default for the cluster.
-    fn common(&self) -> [Option<u16>; 3] {
+    fn common(&self) -> [Option<u16>; 4] {
         self.0.each_ref().map(|hosts| hosts.values().next().copied())
     }
 

@@ -36,7 +36,7 @@ pub(super) fn write<'f>(
         left.iter_mut().for_each(|(_, config)| config.retain(|key, _| !METRICS.contains(&key.as_str())));
     }
     let levels: [(&[Role], &[&str]); 3] = [
-        (&[Role::Master, Role::Slave], &["broker", "config"]),
+        (&[Role::Master, Role::Slave, Role::Member], &["broker", "config"]),
         (&[Role::Master], &["broker", "master", "config"]),
         (&[Role::Slave], &["broker", "slave", "config"]),
     ];

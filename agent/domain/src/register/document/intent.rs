@@ -4,6 +4,7 @@
 use super::{Change, Document};
 use crate::{
     cluster_file::release::NamedRelease,
+    topology::Mode,
     vocabulary::{Address, Boot, BrokerName, HostName, Timestamp},
 };
 use serde::{Deserialize, Serialize};
@@ -56,6 +57,8 @@ pub enum Aim {
     },
     Upgrade(Upgrade),
     Resync(Resync),
+    /// All groups get this mode, one after the other.
+    Convert(Mode),
     /// Holds the boot of each host. A host that has booted since is not stopped again.
     Stop(BTreeMap<HostName, Boot>),
     /// Starts the members of one group, or all instances.
@@ -126,6 +129,7 @@ impl Aim {
             Self::RemoveGroup { group, .. } => format!("remove-group-{group}"),
             Self::Upgrade(upgrade) => format!("upgrade-{}", upgrade.release.version),
             Self::Resync(it) => Resync::name(&it.host, it.group.as_str()),
+            Self::Convert(mode) => format!("convert-{mode}"),
             Self::Stop(_) => "stop".to_owned(),
             Self::Start(None) => "start".to_owned(),
             Self::Start(Some(group)) => format!("start-{group}"),

@@ -196,6 +196,25 @@ pub fn instead_of(key: &str) -> Option<Text> {
     INSTEAD.iter().find(|(name, _)| *name == key).map(|(_, instead)| instead.clone())
 }
 
+/// Fields that a broker reports among its keys, with their defaults. They have no setter of that name (4.9.4, 5.5.0).
+/// For `aclEnable`, the catalogue has no default from 5.3.3 on.
+const ONLY_REPORTED: [(&str, &str); 9] = [
+    ("aclEnable", "false"),
+    ("isBrokerContainer", "false"),
+    ("isEnableBatchPush", "false"),
+    ("isInBrokerContainer", "false"),
+    ("isScanAvailableNameSrv", "true"),
+    ("timerCheckMetricsWhen", "05"),
+    ("timerEnableDisruptor", "false"),
+    ("timerStopDequeue", "false"),
+    ("timerWarmEnable", "false"),
+];
+
+/// Returns whether a reported value is a default that the catalogue lacks.
+pub fn is_unlisted_default(key: &str, value: &str) -> bool {
+    ONLY_REPORTED.contains(&(key, value))
+}
+
 /// Keys that define how existing messages are laid out, found or named. With another value, messages are misread or not
 /// found, or the broker does not start. Keys that the agent derives are not listed.
 const LAYS_OUT_THE_STORE: [(&str, Text); 9] = [

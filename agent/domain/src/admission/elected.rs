@@ -1,0 +1,85 @@
+//! Decides how a member of a group with controllers gets to its start. In: what the controllers know of the group, and
+//! whether the member's store is whole. Out: a [`Way`]. Pure.
+//!
+//! The controllers elect any member that they count as in sync, whatever its store has lost since. The others then cut
+//! their logs to its length (5.5.0 `AutoSwitchHAClient.doTruncate`).
+
+use crate::vocabulary::HostName;
+
+/// A member as the controllers know it.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct Known {
+    /// Its id among the controllers.
+    pub id: u64,
+    /// Its host; `None` if it has no place on another host.
+    pub host: Option<HostName>,
+    pub is_alive: bool,
+    pub is_master: bool,
+}
+
+/// What a member does before it starts.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub enum Way {
+    /// It has all that was acknowledged, or its group is new.
+    Start,
+    /// It sets aside what the master on this host lacks.
+    Follow(HostName),
+    /// It may be elected, so it first fetches what the members on these hosts have.
+    Fetch(Vec<HostName>),
+    /// It waits until the controllers no longer count it as in sync.
+    LeaveSet,
+    /// It waits until one of the members on these hosts is the master.
+    Wait(Vec<HostName>),
+}
+
+/// Returns the way of the member with the id `own`. `in_sync` are the members that the controllers may elect.
+pub fn way(in_sync: &[Known], own: Option<u64>, is_whole: bool) -> Way {
+    let counts = in_sync.iter().any(|it| Some(it.id) == own);
+    let others = || in_sync.iter().filter(|it| Some(it.id) != own);
+    let hosts = || others().filter_map(|it| it.host.clone()).collect();
+    match others().filter(|it| it.is_master && it.is_alive).find_map(|it| it.host.clone()) {
+        Some(_) if counts && !is_whole => Way::LeaveSet,
+        Some(master) => Way::Follow(master),
+        None if in_sync.is_empty() || counts && is_whole => Way::Start,
+        None if counts && !others().any(|it| it.is_alive) => Way::Fetch(hosts()),
+        None => Way::Wait(hosts()),
+    }
+}
+
+#[cfg(test)]
+#[allow(clippy::unwrap_used)]
+mod tests {
+    use super::*;
+
+    fn vm2() -> HostName {
+        "vm2".parse().unwrap()
+    }
+
+    fn own() -> Known {
+        Known { id: 1, host: None, is_alive: false, is_master: false }
+    }
+
+    fn other(is_alive: bool, is_master: bool) -> Known {
+        Known { id: 2, host: Some(vm2()), is_alive, is_master }
+    }
+
+    #[test]
+    fn a_member_follows_a_running_master_once_it_cannot_be_elected_with_a_torn_log() {
+        let both = [own(), other(true, true)];
+        assert_eq!(way(&both, Some(1), true), Way::Follow(vm2()));
+        assert_eq!(way(&both, Some(1), false), Way::LeaveSet);
+        assert_eq!(way(&both[1..], Some(1), false), Way::Follow(vm2()));
+        assert_eq!(way(&both[1..], None, true), Way::Follow(vm2()));
+    }
+
+    #[test]
+    fn without_a_master_only_a_whole_member_in_sync_starts_at_once() {
+        let both = [own(), other(false, true)];
+        assert_eq!(way(&both, Some(1), true), Way::Start);
+        assert_eq!(way(&both, Some(1), false), Way::Fetch(vec![vm2()]));
+        assert_eq!(way(&[own(), other(true, false)], Some(1), false), Way::Wait(vec![vm2()]));
+        assert_eq!(way(&both[1..], Some(1), true), Way::Wait(vec![vm2()]));
+        assert_eq!(way(&both, None, true), Way::Wait(vec![vm2()]), "an emptied store has no id");
+        assert_eq!(way(&[], None, true), Way::Start);
+    }
+}

@@ -1,0 +1,57 @@
+//! Copies a master's consumer offsets to its slave, where RocketMQ does not. A slave of 5.5.0 cannot parse its master's
+//! table once a consumer has pulled (apache/rocketmq#10284). A consumer that starts while the master is away would find no
+//! offset, and begin at the end of its queues.
+
+use super::{TIMEOUT, master};
+use crate::{
+    converge::{Jvm, rewind::is_taken},
+    rocketmq::remoting::{Broker, RemotingError},
+};
+use rocketmq_agent_domain::{
+    admission::{offsets::Offsets, rewind::queues},
+    vocabulary::{Role, Version},
+};
+use std::time::{Duration, Instant};
+use tokio::time::sleep;
+use tracing::debug;
+
+const AFFECTED: Version = Version::new(5, 5, 0);
+/// The shortest and the longest pause. RocketMQ's own are 10 s for an elected group and 60 s for another.
+const PAUSES: [Duration; 2] = [Duration::from_secs(10), Duration::from_secs(60)];
+/// Between these, the pause is so many times as long as the last copy took.
+const SPARING: u32 = 100;
+
+pub(in crate::converge) async fn run(mut jvm: Jvm) {
+    let mut copied = None;
+    while let Some(goal) = jvm.round().await {
+        let Some(instance) = goal.desired.instance(&jvm.name) else { continue };
+        let is_due = jvm.is_reported(|it| it.role == Role::Slave && it.version == Some(AFFECTED.as_reported().into()));
+        let Some(master) = instance.broker.as_ref().filter(|_| is_due).and_then(|it| master(&jvm, it)) else {
+            copied = None;
+            continue;
+        };
+        let (name, began) = (&jvm.name, Instant::now());
+        copied = copy(&master, &jvm.broker(instance, TIMEOUT), copied).await.unwrap_or_else(|error| {
+            // Other parts of the agent report silent brokers.
+            debug!(instance = %name, "{name}: its master's offsets are not copied: {error}");
+            None
+        });
+        let took = copied.as_ref().map_or(Duration::ZERO, |_| began.elapsed());
+        sleep((took * SPARING).clamp(PAUSES[0], PAUSES[1])).await;
+    }
+}
+
+/// Returns the master's offsets if the slave has all of them now. It refuses those of topics that it has not copied yet.
+async fn copy(master: &Broker, slave: &Broker, before: Option<Offsets>) -> Result<Option<Offsets>, RemotingError> {
+    let wanted = master.consumer_offsets().await?;
+    if before.as_ref() == Some(&wanted) {
+        return Ok(before);
+    }
+    let (has, mut is_complete) = (slave.consumer_offsets().await?, true);
+    for (topic, group, queue, offset) in queues(&wanted) {
+        if has.get(&format!("{topic}@{group}")).and_then(|all| all.get(&queue)) != Some(&offset) {
+            is_complete &= is_taken(slave.set_offset(group, topic, queue, offset).await)?;
+        }
+    }
+    Ok(is_complete.then_some(wanted))
+}
