@@ -6,6 +6,7 @@ use crate::{
     failover,
     joining::has_little_memory,
     lab::Lab,
+    members::member,
     one_file::FILE,
     operations::ok,
     real::{
@@ -42,6 +43,7 @@ pub fn suites() -> Vec<Suite<Lab>> {
             claims: claims![Lab:
                 failover::init_sets_up_two_hosts_and_a_witness,
                 failover::an_import_places_what_runs,
+                failover::the_members_follow_again_after_a_blackout,
                 failover::a_member_is_resynced_and_a_host_is_drained,
                 failover::a_host_comes_and_goes_with_its_group,
                 failover::the_witness_and_then_a_lost_host_are_replaced,
@@ -133,6 +135,19 @@ pub fn an_import_places_what_runs(lab: &mut Lab) {
         (brokers, placement.controllers, placement.namesrvs)
     };
     assert_eq!(seats("root/imported.toml"), seats(FILE));
+}
+
+/// No controller sees the masters end.
+pub fn the_members_follow_again_after_a_blackout(lab: &mut Lab) {
+    let clients = Workload::start(lab, "blackout");
+    let epochs = |lab: &Lab| GROUPS.map(|it| lab.wait(member(lab, lab.master_of(it), it).epochs()).unwrap());
+    let before = epochs(lab);
+    lab.vms.iter_mut().rev().for_each(Vm::vanish);
+    lab.vms.iter_mut().for_each(Vm::boot);
+    all_is_well(lab, clients);
+    for (now, before) in epochs(lab).iter().zip(before) {
+        assert!(now.last() != before.last() && before.iter().all(|it| now.contains(it)), "{before:?} became {now:?}");
+    }
 }
 
 pub fn a_member_is_resynced_and_a_host_is_drained(lab: &mut Lab) {

@@ -68,7 +68,7 @@ impl Admission {
         let member = Candidate { admission: self, inventory, instance, store, timeline, launches };
         let waits = match missed {
             Some(missed) => member.join(missed, (&leader, &state), tries).await?,
-            None => member.start(&state, tries).await?,
+            None => member.start(&leader, state, tries).await?,
         };
         Ok(waits)
     }
@@ -111,7 +111,7 @@ fn in_sync(instance: &Instance, state: &SyncState) -> Vec<Known> {
     state.in_sync_replicas.iter().map(known).collect()
 }
 
-/// Returns the host of a member's running master, unless that is this host.
+/// Returns the host of a member's running master, unless that is this host, and whether the master waits for this member.
 ///
 /// # Errors
 /// The controllers do not say.
@@ -119,9 +119,11 @@ pub(super) async fn other_master(
     desired: &Desired,
     instance: &Instance,
     store: &StoreIdentity,
-) -> anyhow::Result<Option<HostName>> {
+) -> anyhow::Result<(Option<HostName>, bool)> {
     let (_, state) = group_state(desired, store).await.map_err(anyhow::Error::msg)?;
-    Ok(in_sync(instance, &state).into_iter().find(|it| it.is_master && it.is_alive).and_then(|it| it.host))
+    let all = in_sync(instance, &state);
+    let counts = all.iter().any(|it| it.host.is_none());
+    Ok((all.into_iter().find(|it| it.is_master && it.is_alive).and_then(|it| it.host), counts))
 }
 
 fn pending(cause: Cause) -> Pending {
@@ -162,13 +164,27 @@ impl<'c> Candidate<'c> {
         Some(pending(finding::WAITS_FOR_ELECTION.with(&[("hosts", &hosts), ("instance", &self.store.broker)])))
     }
 
-    async fn start(&self, state: &SyncState, tries: &mut Tries) -> anyhow::Result<Option<Pending>> {
+    async fn start(
+        &self,
+        leader: &Controller,
+        mut state: SyncState,
+        tries: &mut Tries,
+    ) -> anyhow::Result<Option<Pending>> {
         let (name, Some(partner)) = (&self.instance.launch.instance, self.partners().first()) else { return Ok(None) };
         let seeker = self.seeker(Role::Master, partner);
         let (own, is_unclean) = (seeker.extent().await?, seeker.is_unclean().await?);
         let is_whole = !is_unclean && self.admission.reached(name)? <= own.end && !self.admission.is_to_resync(name);
         let id = self.in_store(|store| elected::id(&store.root))??;
-        match way(&in_sync(self.instance, state), id, is_whole) {
+        // A master that starts again in its epoch moves that epoch's start to the end of its log. Its slaves then drop
+        // the whole epoch, or never follow (5.5.0 `AutoSwitchHAService.changeToMaster`).
+        if id.is_some() && state.master_broker_id == id {
+            if state.in_sync_replicas.iter().any(|it| Some(it.broker_id) == id && it.alive) {
+                return Ok(Some(pending(finding::STILL_MASTER.with(&[]))));
+            }
+            leader.depose(&self.store.cluster, self.store.broker.as_str()).await?;
+            (_, state) = group_state(&self.inventory.desired, self.store).await.map_err(anyhow::Error::msg)?;
+        }
+        match way(&in_sync(self.instance, &state), id, is_whole) {
             Way::Start => Ok(settle(Attempt::Granted(Grounds::Clean), partner, tries)),
             Way::Follow(master) => self.follow(&master, None, tries).await,
             Way::LeaveSet => Ok(Some(pending(finding::WAITS_TO_LEAVE_SET.with(&[])))),

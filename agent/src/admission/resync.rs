@@ -54,8 +54,8 @@ pub struct Resync {
     pub store: PathBuf,
     /// Whether the slave runs.
     pub runs: bool,
-    /// The slave is known to differ from a master that serves. Neither is ready before the resync.
-    pub is_diverged: bool,
+    /// Its master serves, and the slave differs from it or is out of the in-sync set. It is not ready before the resync.
+    pub is_dispensable: bool,
     /// What the slave has and the master lacks.
     pub surplus: Surplus,
     log: LocalLog,
@@ -145,12 +145,12 @@ impl Admission {
             .instance(name)
             .with_context(|| text!("{host} has no instance {name}", "{host} 没有实例 {name}"))?;
         let launch = &instance.launch;
-        let master = match (&launch.store, launch.role) {
-            (_, Role::Slave) => launch.partners.first().cloned(),
+        let (master, counts) = match (&launch.store, launch.role) {
+            (_, Role::Slave) => (launch.partners.first().cloned(), true),
             (Some(store), Role::Member) if store.format == StoreFormat::Epochs => {
                 elected::other_master(&inventory.desired, instance, store).await?
             }
-            _ => None,
+            _ => (None, true),
         };
         let (Some(master), Some(store)) = (&master, &launch.store) else {
             bail!(text!(
@@ -189,13 +189,13 @@ impl Admission {
         }
         let with_tail = Extent { end: extent.end + (surplus.tail.end - surplus.tail.start), ..extent };
         let set_aside = lacks_room(&launch.directory, &with_tail).is_none().then(|| resend::folder(launch));
-        let is_diverged = extent.serving && divergence::note(launch, master).exists();
+        let is_dispensable = !counts || extent.serving && divergence::note(launch, master).exists();
         Ok(Resync {
             master: master.clone(),
             size,
             store: store.root.clone(),
             runs,
-            is_diverged,
+            is_dispensable,
             surplus,
             log: local,
             set_aside,

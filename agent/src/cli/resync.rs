@@ -84,7 +84,7 @@ impl Resync {
             ))?;
         }
         let gives_up_from = Some(found.surplus.tail.start).filter(|_| !found.surplus.tail.is_empty());
-        let (is_at_once, waits) = (found.runs && found.is_diverged, self.wait);
+        let (is_at_once, waits) = (found.runs && found.is_dispensable, self.wait);
         // Another operation may wait for this very slave.
         if let Some(cluster) = cluster.filter(|it| it.shares_intents() && it.is_free().is_ok()) {
             let (host, group) = (cluster.me.clone(), name.as_str().parse()?);

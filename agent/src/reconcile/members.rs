@@ -31,14 +31,15 @@ pub(super) fn tell(
     report: &mut InstanceReport,
 ) {
     match report.role {
-        Role::Slave => {
-            (report.timeline, report.in_sync_at) = mark::of_slave(&instance.launch);
-            report.resynced_at = mark::resync(&instance.launch).read().ok().flatten();
-        }
+        Role::Slave => (report.timeline, report.in_sync_at) = mark::of_slave(&instance.launch),
         Role::Master if instance.broker.as_ref().is_some_and(|it| it.timeline.is_some()) => {
             report.timeline = mark::of_slave(&instance.launch).0;
         }
         _ => {}
+    }
+    // A member has no role while it starts, and its resync must know then that it is done.
+    if matches!(report.role, Role::Slave | Role::Member) {
+        report.resynced_at = mark::resync(&instance.launch).read().ok().flatten();
     }
     let name = &report.instance;
     report.warnings.extend(instance.warnings.iter().cloned());

@@ -74,6 +74,35 @@ pub fn set_epochs(store: &StoreIdentity, epochs: &[Epoch]) -> anyhow::Result<()>
         let near_end = log.end()?.saturating_sub(REBUILT).max(log.min().unwrap_or_default());
         checkpoint::confirm(root, boundary(&log, near_end)?)?;
     }
+    write_epochs(root, epochs)
+}
+
+/// Puts epoch 0 before a store's epochs, if they may cease to cover its log. A master that starts again in its epoch moves
+/// that epoch's start to the end of its log, and can send no byte without an epoch, not even to an empty slave.
+///
+/// # Errors
+/// A file cannot be read or written.
+pub(super) fn cover_log(store: &Path, commit_log: &Path) -> anyhow::Result<()> {
+    let text = untrusted::if_there(untrusted::read(&store.join(EPOCHS), 1 << 20))?.unwrap_or_default();
+    let epochs = parse_epochs(&String::from_utf8_lossy(&text)).unwrap_or_default();
+    let Some(first) = epochs.first().filter(|it| it.epoch > 0) else { return Ok(()) };
+    if Files::open(commit_log)?.min().is_some_and(|min| epochs.len() == 1 || first.start_offset > min) {
+        write_epochs(store, &[&[Epoch::default()], &epochs[..]].concat())?;
+    }
+    Ok(())
+}
+
+/// Returns `None` for a torn file, whose copy RocketMQ reads instead.
+fn parse_epochs(text: &str) -> Option<Vec<Epoch>> {
+    let epoch = |line: &str| {
+        let (epoch, start) = line.split_once('-')?;
+        Some(Epoch { epoch: epoch.parse().ok()?, start_offset: start.parse().ok()? })
+    };
+    let epochs: Vec<Epoch> = text.strip_suffix('\n')?.lines().skip(2).map(epoch).collect::<Option<_>>()?;
+    (text.lines().next()?.parse() == Ok(epochs.len())).then_some(epochs)
+}
+
+fn write_epochs(root: &Path, epochs: &[Epoch]) -> anyhow::Result<()> {
     // The second line is a checksum, and 0 stands for none (`CheckpointFile.read`).
     let lines: String = epochs.iter().map(|it| format!("{}-{}\n", it.epoch, it.start_offset)).collect();
     remove(root, &["epochFileCheckpoint.bak"])?;
@@ -156,6 +185,24 @@ fn sync(roots: &[PathBuf], mut written: Written) -> io::Result<Written> {
 #[allow(clippy::unwrap_used)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn epoch_0_goes_before_epochs_that_may_not_cover_the_log() {
+        let root = tempfile::tempdir().unwrap();
+        let (root, log) = (root.path(), root.path().join("commitlog"));
+        fs::create_dir(&log).unwrap();
+        fs::write(log.join(format!("{:020}", 0)), [1; 4096]).unwrap();
+        let covered = |text: &str| {
+            fs::write(root.join(EPOCHS), text).unwrap();
+            cover_log(root, &log).unwrap();
+            fs::read_to_string(root.join(EPOCHS)).unwrap()
+        };
+        assert_eq!(covered("1\n7\n1-0\n"), "2\n0\n0-0\n1-0\n");
+        assert_eq!(covered("2\n7\n1-50\n2-90\n"), "3\n0\n0-0\n1-50\n2-90\n");
+        for kept in ["2\n7\n1-0\n2-90\n", "1\n0\n0-0\n", "2\n7\n1-50\n", "1\n7\n1-5", ""] {
+            assert_eq!(covered(kept), kept);
+        }
+    }
 
     #[test]
     fn each_file_is_synced_once_for_each_time_that_it_was_written() {

@@ -3,7 +3,7 @@
 use super::{
     checkpoint,
     commit_log::{Bounds, Files, LogError},
-    timers,
+    elected, timers,
 };
 use crate::host::{accounts::Account, files, unprivileged, untrusted};
 use rocketmq_agent_domain::scrub::{Kind, lost};
@@ -12,7 +12,12 @@ use std::{io, path::Path};
 
 /// Prepares a store as its `owner`, and logs a failure. The caller must hold the instance's lock.
 pub fn prepare(store: &Path, commit_log: &Path, owner: Option<Account>) {
-    let prepared = unprivileged::run(owner, || prepare_files(store, commit_log));
+    let prepared = unprivileged::run(owner, || {
+        if let Err(error) = elected::cover_log(store, commit_log) {
+            tracing::warn!("cannot check the epochs of {}: {error:#}", store.display());
+        }
+        prepare_files(store, commit_log)
+    });
     match prepared.unwrap_or_else(|source| Err(LogError::read(store, source))) {
         Ok(0) => {}
         Ok(slots) => tracing::warn!("{}: repaired {slots} slots of the timer wheel", store.display()),

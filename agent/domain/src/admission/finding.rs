@@ -36,6 +36,9 @@ findings! {
     WAITS_FOR_CONTROLLERS: "waits-for-controllers",
         "it waits for the controllers: {why}", "start the hosts of the controllers"
         => "它在等待 controller：{why}", "启动 controller 所在的主机";
+    STILL_MASTER: "waits-for-election",
+        "the controllers still take its last process for the master", "wait: they notice its end within 20 s"
+        => "controller 仍然把它的上一个进程当作主节点", "等待：它们会在 20 秒内发现该进程已结束";
     WAITS_TO_LEAVE_SET: "waits-for-election",
         "it may lack messages, and the controllers still count it as in sync", "wait: its master reports the change within a minute"
         => "它可能缺少消息，而 controller 仍然认为它是同步的", "等待：它的主节点会在一分钟内报告变化";

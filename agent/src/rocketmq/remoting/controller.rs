@@ -120,6 +120,23 @@ impl Controller {
         self.endpoint.call(request).await.map(drop)
     }
 
+    /// Has the leader replace a dead master, as it does itself when it sees one die. With nobody to elect, it records that
+    /// the group has no master, and answers with a refusal (code 1002, 5.5.0 `ReplicasInfoManager.electMaster`).
+    ///
+    /// # Errors
+    /// The leader does not answer.
+    pub async fn depose(&self, cluster: &str, group: &str) -> Result<(), RemotingError> {
+        let request = Request::new(RequestCode::ControllerElectMaster)
+            .field("clusterName", cluster)
+            .field("brokerName", group)
+            .field("brokerId", -1)
+            .field("designateElect", false);
+        match self.endpoint.call(request).await {
+            Err(error) if error.response_code().is_none() => Err(error),
+            _ => Ok(()),
+        }
+    }
+
     /// Makes this member the master if it is in sync (code 1002).
     ///
     /// # Errors
