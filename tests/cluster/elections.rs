@@ -44,6 +44,10 @@ pub fn two_groups_on_three_hosts_meet_on_ports_of_their_own(lab: &mut Lab) {
 
 pub fn one_file_brings_up_a_group_that_elects_its_master(lab: &mut Lab) {
     lab.start();
+    // Members start only when a controller leads.
+    until(LONG, "the members start", || {
+        HOSTS.iter().all(|host| lab.instance(host, GROUP).is_ok_and(|it| it.pid.is_some()))
+    });
     lab.until_ready();
     let master = lab.master_of(GROUP);
     assert_eq!(lab.in_role(GROUP, Role::Slave).len(), 2);

@@ -5,6 +5,7 @@
 mod broker;
 pub mod election;
 pub mod fences;
+mod lease;
 pub mod metadata;
 mod namesrvs;
 mod registration;
@@ -21,6 +22,7 @@ use crate::{
         acl,
         remoting::{Broker, Client},
     },
+    sync::Cuts,
 };
 use rocketmq_agent_domain::{
     desired::{Desired, Instance},
@@ -73,6 +75,7 @@ pub struct Inputs {
     /// The other agents, as far as they prove their identity.
     pub peers: Arc<Peers>,
     pub account: Option<Account>,
+    pub cuts: Arc<Cuts>,
 }
 
 impl Inputs {
@@ -134,6 +137,7 @@ impl Jvm {
         let beside = || Self { client: Client::new(TIMEOUT), ..self.clone() };
         tokio::join!(
             broker::run(self.clone(), fenced),
+            lease::run(beside()),
             rewind::run(beside()),
             metadata::run(beside()),
             metadata::heirs::run(beside()),

@@ -204,6 +204,7 @@ impl Daemon {
             turns: rollout.clone(),
             peers,
             account,
+            cuts: Arc::clone(&cuts),
         };
         let fenced = converge::spawn(inputs, pids.subscribe(), followers.nsaddr.clone());
         let alive = {

@@ -14,7 +14,7 @@ use rocketmq_agent_domain::{
     admission::{Grounds, finding::LOGS_NOT_COMPARED},
     desired::{Instance, launch::Launch},
     health::{
-        finding::SLAVE_AHEAD,
+        finding::{LEASE_ENDED, SLAVE_AHEAD},
         report::{HostReport, InstanceReport, State},
     },
     observed::Observed,
@@ -73,6 +73,7 @@ impl<S: Supervisor> Reconciler<S> {
     /// Ends a slave that is longer than its master, because it acknowledges messages before it has them. The master
     /// stops, takes back what it lacks, and starts. The slave returns when its master has what it has.
     pub(super) async fn keep_apart(&self, goal: &Goal, observed: &Observed, report: &HostReport) {
+        self.end_deposed(report).await;
         for (name, at) in self.channels.cuts.take() {
             if let Some(Err(error)) = at.map(|at| self.admission.cut(&name, at)) {
                 warn!(instance = %name, "{name}: {:#}", anyhow::Error::from(error));
@@ -102,6 +103,22 @@ impl<S: Supervisor> Reconciler<S> {
                     self.stop_for_comparison(observed, name, "its slave has more than it", Some(cause)).await;
                 }
                 _ => {}
+            }
+        }
+    }
+
+    /// Ends elected masters whose lease has run out. One that stops has left the controllers by itself.
+    async fn end_deposed(&self, report: &HostReport) {
+        let pids = self.channels.cuts.take_deposed();
+        let is_due = |it: &&InstanceReport| it.state != State::Stopping && it.pid.is_some_and(|it| pids.contains(&it));
+        for name in report.instances.iter().filter(is_due).map(|it| &it.instance) {
+            let cause = LEASE_ENDED.with(&[]);
+            warn!(instance = %name, "{name}: {}", cause.what);
+            if let Err(error) = self.admission.revoke(name) {
+                warn!(instance = %name, "{name}: {:#}", anyhow::Error::from(error));
+            }
+            if let Err(error) = self.supervisor.end(name, &cause).await {
+                warn!(instance = %name, "{name} cannot be ended: {:#}", anyhow::Error::from(error));
             }
         }
     }

@@ -7,7 +7,10 @@ use super::{
     handle::Handle,
     process::{self, Identity},
 };
-use rocketmq_agent_domain::{health::hang::Activity, vocabulary::InstanceName};
+use rocketmq_agent_domain::{
+    health::{finding::LEASE_ENDED, hang::Activity},
+    vocabulary::{Cause, InstanceName},
+};
 use rustix::{io::Errno, process::Signal};
 use std::{
     io,
@@ -20,23 +23,25 @@ const GRACE: Duration = Duration::from_secs(30);
 const POLL: Duration = Duration::from_millis(200);
 
 /// Ends the process. Returns when it has ended or SIGKILL was sent.
-pub(super) async fn end(name: InstanceName, process: Identity) {
+pub(super) async fn end(name: InstanceName, process: Identity, cause: Cause) {
     let pid = process.pid;
-    match quickly(&process).await {
+    // A JVM that is cut off serves on while its shutdown waits for the NameServers.
+    let grace = if LEASE_ENDED.is(&cause) { Duration::ZERO } else { GRACE };
+    match quickly(&process, grace).await {
         Ok(signal) => tracing::warn!(instance = %name, pid, "{name}: ended pid {pid} with {signal}"),
         Err(error) => tracing::error!(instance = %name, pid, %error, "{name}: cannot end pid {pid}"),
     }
 }
 
 /// Returns the signal that ended the process.
-async fn quickly(process: &Identity) -> io::Result<&'static str> {
+async fn quickly(process: &Identity, grace: Duration) -> io::Result<&'static str> {
     let handle = Handle::open(process.clone());
     if !handle.signal(Signal::TERM)? {
         return Err(Errno::SRCH.into());
     }
     // A stopped process handles SIGTERM only when it is continued, so skip the grace period.
     if process::activity(process.pid)? != Activity::Stopped {
-        let deadline = Instant::now() + GRACE;
+        let deadline = Instant::now() + grace;
         while Instant::now() < deadline {
             sleep(POLL).await;
             if !handle.lives()? {
@@ -64,7 +69,7 @@ mod tests {
     #[tokio::test]
     async fn a_process_that_takes_a_sigterm_gets_no_more() {
         let (mut child, process) = sleeper();
-        assert_eq!(quickly(&process).await.unwrap(), "SIGTERM");
+        assert_eq!(quickly(&process, GRACE).await.unwrap(), "SIGTERM");
         child.wait().unwrap();
     }
 
@@ -77,7 +82,7 @@ mod tests {
             assert!(Instant::now() < deadline, "it does not stop");
             std::thread::yield_now();
         }
-        assert_eq!(quickly(&process).await.unwrap(), "SIGKILL");
+        assert_eq!(quickly(&process, GRACE).await.unwrap(), "SIGKILL");
         child.wait().unwrap();
     }
 
@@ -85,7 +90,7 @@ mod tests {
     async fn a_later_process_with_its_pid_is_not_touched() {
         let (mut child, process) = sleeper();
         let earlier = Identity { start_ticks: process.start_ticks - 1, ..process };
-        assert!(quickly(&earlier).await.is_err());
+        assert!(quickly(&earlier, GRACE).await.is_err());
         assert!(child.try_wait().unwrap().is_none());
         child.kill().unwrap();
         child.wait().unwrap();

@@ -61,6 +61,8 @@ const A_SECOND: u64 = 128 << 20;
 #[derive(Debug, Default)]
 pub struct Cuts {
     wanted: Mutex<BTreeMap<InstanceName, Option<u64>>>,
+    /// The pids of elected masters that must end at once.
+    deposed: Mutex<Vec<u32>>,
     changed: Notify,
 }
 
@@ -73,6 +75,16 @@ impl Cuts {
     /// Has a member stopped, and compared before it starts again.
     pub fn restart(&self, instance: &InstanceName) {
         self.want(instance, None);
+    }
+
+    /// Has a process killed, and its member compared before it starts again.
+    pub fn depose(&self, pid: u32) {
+        self.deposed.lock().unwrap_or_else(PoisonError::into_inner).push(pid);
+        self.changed.notify_one();
+    }
+
+    pub fn take_deposed(&self) -> Vec<u32> {
+        std::mem::take(&mut self.deposed.lock().unwrap_or_else(PoisonError::into_inner))
     }
 
     /// Returns and clears the requested cuts: the offset for each instance.

@@ -27,6 +27,8 @@ const TICK: Duration = Duration::from_millis(100);
 const PATIENCE: [Duration; 2] = [Duration::from_secs(45), Duration::from_secs(100)];
 /// The time in which the cluster must become whole, also after each command that finishes an operation.
 const RECOVERY: Duration = Duration::from_secs(420);
+/// For so long after a fault, the recorded reports may be older than it.
+const STALE: Duration = Duration::from_secs(8);
 /// Hand-written units have nobody to wait for.
 const RECOVERY_BY_HAND: Duration = Duration::from_secs(100);
 /// Findings that leave the cluster ready although it is not whole.
@@ -144,7 +146,7 @@ impl<'l> Run<'l> {
         let (mut acknowledged, mut looked) = (self.clients.ledger().by_group.clone(), Instant::now());
         loop {
             self.tick();
-            if looked.elapsed() < Duration::from_secs(3) {
+            if looked.elapsed() < Duration::from_secs(3) || calm.elapsed() < STALE {
                 continue;
             }
             let before = std::mem::replace(&mut acknowledged, self.clients.ledger().by_group.clone());

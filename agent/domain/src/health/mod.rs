@@ -18,6 +18,7 @@ pub mod forecast;
 pub mod hang;
 pub mod in_sync;
 pub mod lag;
+pub mod lease;
 pub mod listing;
 pub mod lost_host;
 mod member;

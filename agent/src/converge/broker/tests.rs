@@ -56,6 +56,7 @@ fn task(goal: &Goal, turns: &watch::Sender<Turns>, pid: u32) -> Task {
         turns: turns.subscribe(),
         peers: Peers::new(goal.desired.host.clone(), Vec::new()).into(),
         account: None,
+        cuts: Default::default(),
     };
     let name = goal.desired.instances[0].launch.instance.clone();
     Task::new(Jvm { name, pid, inputs, client: Client::new(TIMEOUT) }, watch::Sender::default())

@@ -133,7 +133,7 @@ impl Supervisor for Embedded {
             self.shared.write(&instance.record);
             process
         };
-        self.spawn(ending::end(name.clone(), process));
+        self.spawn(ending::end(name.clone(), process, cause.clone()));
         Ok(())
     }
 

@@ -157,7 +157,7 @@ impl Supervisor for Systemd {
             self.shared.write(record);
             process
         };
-        self.shared.spawn(ending::end(name.clone(), process));
+        self.shared.spawn(ending::end(name.clone(), process, cause.clone()));
         Ok(())
     }
 

@@ -150,6 +150,11 @@ findings! {
     PROMOTED_ALONE: "promoted",
         "it was promoted to master of its group, and accepts sends as soon as it can acknowledge them", ""
         => "它成为了它的组的主节点，一旦能够确认发送就开始接收", "";
+    LEASE_ENDED: "cut-off",
+        "the agent ended it: it had lost its slaves and the controllers, which may have elected another master",
+        "check the network between the hosts. It starts again when the controllers answer"
+        => "agent 结束了它：它与从节点和 controller 都失去了联系，而 controller 可能已经选出另一个主节点",
+        "检查主机之间的网络。controller 有回答后它会重新启动";
     CUT_OFF: "cut-off",
         "it accepts no messages: its host is cut off from the others, which may give its group another master",
         "check the network between the hosts, and that their agents run"

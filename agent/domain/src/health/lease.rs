@@ -1,0 +1,70 @@
+//! Decides when an elected master must end, because its group may have another one. Pure.
+//!
+//! A master drops a slave from its in-sync set as soon as their connection closes, without the controllers' consent (5.5.0
+//! `AutoSwitchHAService.removeConnection`). It then acknowledges and delivers alone, and cuts those messages off when it
+//! learns of the election. A silent connection closes after 20 s.
+
+use std::time::Duration;
+
+/// A master may be without slaves and controllers for so long. They elect another one after 10 s at the earliest.
+const TERM: Duration = Duration::from_secs(4);
+
+/// What one look at a member found.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum Standing {
+    /// A slave is connected to it. In all other cases, none is.
+    Followed,
+    /// The controllers could elect another member.
+    Replaceable,
+    /// The controllers count only this member as in sync, or have told it to hand over.
+    Settled,
+    /// The controllers take it for dead, and have elected another member.
+    Deposed,
+    /// Most controllers are silent.
+    CutOff,
+}
+
+/// What the looks at one process have found so far.
+#[derive(Debug, Clone, Default)]
+pub struct Lease {
+    is_held: bool,
+    cut_off_at: Option<Duration>,
+}
+
+impl Lease {
+    /// Returns whether the process had a slave that may succeed it.
+    pub fn is_held(&self) -> bool {
+        self.is_held
+    }
+
+    /// Takes in a look at `now`, by a clock that never goes back. Returns whether the process must end.
+    pub fn has_run_out(&mut self, standing: Standing, now: Duration) -> bool {
+        self.is_held = standing == Standing::Followed || self.is_held && standing != Standing::Settled;
+        self.cut_off_at = (standing == Standing::CutOff).then(|| self.cut_off_at.unwrap_or(now));
+        self.is_held && (standing == Standing::Deposed || self.cut_off_at.is_some_and(|at| now - at >= TERM))
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::{Standing::*, *};
+
+    /// Returns the look that ends the process. They are 2 s apart.
+    fn end(looks: &[Standing]) -> Option<usize> {
+        let mut lease = Lease::default();
+        looks.iter().zip(0..).position(|(it, at)| lease.has_run_out(*it, Duration::from_secs(2 * at)))
+    }
+
+    #[test]
+    fn a_master_ends_when_it_is_deposed_or_stays_cut_off() {
+        assert_eq!(end(&[Followed, Replaceable, Deposed]), Some(2));
+        assert_eq!(end(&[Followed, CutOff, CutOff, CutOff]), Some(3));
+        assert_eq!(end(&[Followed, CutOff, CutOff, Replaceable, CutOff, CutOff, Followed]), None);
+    }
+
+    #[test]
+    fn a_slave_and_the_only_member_in_sync_never_end() {
+        assert_eq!(end(&[CutOff, CutOff, CutOff, Deposed]), None);
+        assert_eq!(end(&[Followed, Settled, CutOff, CutOff, CutOff]), None);
+    }
+}
