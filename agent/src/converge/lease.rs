@@ -54,9 +54,13 @@ async fn ask(jvm: &Jvm, controllers: &[SocketAddr], expected: &ExpectedBroker) -
     let (group, address) = ([expected.group.as_str()], expected.client_address.to_string());
     let all: Vec<_> = controllers.iter().map(|it| Controller::new(&jvm.client, it.to_string(), TIMEOUT)).collect();
     let said = join_all(all.iter().map(|it| it.sync_states(&group))).await;
+    // A leader that is cut off too still answers for some seconds.
+    let silent = said.iter().filter(|it| it.as_ref().is_err_and(|error| error.response_code().is_none()));
+    if silent.count() * 2 >= all.len() {
+        return Standing::CutOff;
+    }
     let Some(state) = said.iter().flatten().find_map(|states| states.get(group[0])) else {
-        let silent = said.iter().filter(|it| it.as_ref().is_err_and(|error| error.response_code().is_none()));
-        return if silent.count() * 2 >= all.len() { Standing::CutOff } else { Standing::Replaceable };
+        return Standing::Replaceable;
     };
     let own =
         || state.in_sync_replicas.iter().chain(&state.not_in_sync_replicas).filter(|it| it.broker_address == address);
