@@ -53,7 +53,7 @@ setup: ## Install what building and testing need (Debian, Ubuntu); nothing to do
 	@tests/setup.sh
 
 build: setup ## Build the agent for development: target/debug/rocketmq-agent
-	cargo build
+	MAKEFLAGS= cargo build
 
 release: setup ## Build the agent as it is shipped: target/release/rocketmq-agent
 	cargo build --release --locked
@@ -257,10 +257,10 @@ package-parts:
 	@$(MAKE) --no-print-directory --jobs=2 static-program deb-tools
 
 static-program:
-	packaging/build.sh
+	MAKEFLAGS= packaging/build.sh
 
 deb-tools:
-	@nice -n 19 tests/setup.sh deb
+	@MAKEFLAGS= nice -n 19 tests/setup.sh deb
 
 deb: package-parts ## The Debian package, with a static program: target/packages
 	packaging/build.sh deb
