@@ -210,6 +210,7 @@ prometheus() { unpacked prometheus promtool prometheus prometheus-alertmanager; 
 web() {
     local missing=() into=$root/target/tools/web
     have chromium || have chromium-browser || have google-chrome || missing+=(chromium)
+    [[ -n $(fc-list :lang=zh 2>/dev/null) ]] || missing+=(fontconfig fonts-wqy-microhei)
     python3 -c 'import ensurepip' 2>/dev/null || missing+=(python3-venv)
     [[ ${#missing[@]} -eq 0 ]] || install "${missing[@]}"
     [[ -x $into/bin/schemathesis ]] && return

@@ -27,6 +27,7 @@ use crate::{
 use cluster::{Cluster, MODES};
 use episode::Run;
 use std::{
+    collections::BTreeMap,
     env,
     fs::{self, File},
     io::Write,
@@ -175,7 +176,7 @@ pub fn main() -> ExitCode {
     }
 }
 
-/// Writes the tables of docs/guarantees.md from all runs in target/campaign.
+/// Writes the tables of docs/guarantees.md from all runs in target/campaign. A cluster without a run keeps its table.
 pub fn write_guarantees() -> ExitCode {
     let runs = fs::read_dir(root().join("target/campaign")).into_iter().flatten().flatten();
     let lines: String = runs.filter_map(|run| fs::read_to_string(run.path().join("costs")).ok()).collect();
@@ -186,7 +187,11 @@ pub fn write_guarantees() -> ExitCode {
     }
     let path = root().join("docs/guarantees.md");
     let page = fs::read_to_string(&path).unwrap();
-    fs::write(path, format!("{}{TABLES}{}", page.split(TABLES).next().unwrap(), table::tables(&costs))).unwrap();
+    let (head, before) = page.split_once(TABLES).unwrap();
+    let all = before.to_owned() + &table::tables(&costs);
+    let newest: BTreeMap<_, _> = all.split("\n## ").filter_map(|it| Some((it.lines().next()?, it))).collect();
+    let tables: Vec<&str> = newest.into_values().collect();
+    fs::write(path, format!("{head}{TABLES}\n## {}", tables.join("\n## "))).unwrap();
     ExitCode::SUCCESS
 }
 
