@@ -6,7 +6,6 @@ use crate::{
     failover,
     joining::has_little_memory,
     lab::Lab,
-    members::member,
     one_file::FILE,
     operations::ok,
     real::{
@@ -140,7 +139,7 @@ pub fn an_import_places_what_runs(lab: &mut Lab) {
 /// No controller sees the masters end.
 pub fn the_members_follow_again_after_a_blackout(lab: &mut Lab) {
     let clients = Workload::start(lab, "blackout");
-    let epochs = |lab: &Lab| GROUPS.map(|it| lab.wait(member(lab, lab.master_of(it), it).epochs()).unwrap());
+    let epochs = |lab: &Lab| GROUPS.map(|it| lab.wait(lab.broker(lab.master_of(it), it).epochs()).unwrap());
     let before = epochs(lab);
     lab.vms.iter_mut().rev().for_each(Vm::vanish);
     lab.vms.iter_mut().for_each(Vm::boot);

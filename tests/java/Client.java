@@ -152,6 +152,12 @@ public final class Client {
         var tries = new Tries();
         producer.getDefaultMQProducerImpl().registerSendMessageHook(tries);
         producer.start();
+        try {
+            // On a busy machine, a new JVM can spend all 3 s of its first send on loading classes.
+            producer.fetchPublishMessageQueues(topic);
+        } catch (Exception unknown) {
+            // The sends report it.
+        }
         if (count == 0) {
             stopWhenInputCloses();
         }
