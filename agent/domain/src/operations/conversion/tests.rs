@@ -200,7 +200,7 @@ fn the_way_back_keeps_the_elected_masters_and_can_be_followed_by_another_convers
 }
 
 #[test]
-fn no_group_is_touched_before_the_witness_has_joined_and_the_way_back_does_not_need_it() {
+fn only_the_way_there_waits_for_the_witness() {
     let mut scene = converting();
     scene.silent.insert(name("vm3"));
     assert!(matches!(scene.end(), Outcome::Failed(why) if why.contains("vm3 is to run a controller")));
@@ -210,7 +210,7 @@ fn no_group_is_touched_before_the_witness_has_joined_and_the_way_back_does_not_n
 }
 
 #[test]
-fn a_half_converted_cluster_renders_each_group_in_its_own_mode_and_keeps_its_brokers() {
+fn a_half_converted_cluster_keeps_each_groups_mode_and_brokers() {
     let (before, mut scene) = (Scene::new(FILE), converting());
     scene.until(|it| it.placement().is_elected(&name("broker-a")));
     assert_eq!(scene.conf("vm1", "broker-a", "enableControllerMode").as_deref(), Some("true"));
@@ -225,7 +225,7 @@ fn a_half_converted_cluster_renders_each_group_in_its_own_mode_and_keeps_its_bro
 }
 
 #[test]
-fn a_host_lost_at_any_step_leaves_no_fence_and_no_stopped_member_and_the_same_command_goes_on() {
+fn a_host_lost_at_any_step_leaves_no_dead_end() {
     for to in [Mode::Controller, Mode::SyncSlaves] {
         for steps in 0.. {
             let mut scene = if to.is_elected() { Scene::new(FILE) } else { converted() };
@@ -284,7 +284,7 @@ fn each_obstacle_names_its_cure() {
 }
 
 #[test]
-fn a_replaced_host_gets_a_controller_of_a_new_name_and_its_old_members_lose_their_place() {
+fn a_replacement_renames_the_controller_and_unseats_the_old_members() {
     let scene = converted();
     let (lost, by, address) = (name("vm2"), name("vm4"), name("10.0.0.4"));
     let (_, next) = scene.after(&Operation::Replace { lost, by, address, heirs: Heirs::new() }).unwrap();
