@@ -181,7 +181,12 @@ impl Orders {
             _ => {}
         }
         // A newer order for an instance replaces an older one.
-        self.at_once.retain(|it| it.order.wanted.instance != name);
+        for older in self.at_once.extract_if(.., |it| it.order.wanted.instance == name) {
+            let verb = verb.word();
+            let what =
+                text!("a newer order to {verb} {name} replaced this one", "更新的命令 {verb} {name} 取代了这一个");
+            older.order.refuse("busy", what, Text::default());
+        }
         self.at_once.push(AtOnce { order, pid: instance.pid, reports: 0, last_report: own.at });
     }
 

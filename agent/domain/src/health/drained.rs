@@ -8,6 +8,7 @@ use super::{
 };
 use crate::{
     desired::Instance,
+    observed::ended::finding::{HELD_BY_HAND, HELD_FOR_CONVERSION},
     placement::{Placement, drained::Drained},
     vocabulary::{HostName, Role, Timestamp},
 };
@@ -35,6 +36,9 @@ pub fn judge(
     }
     if instance.broker.as_ref().is_some_and(|broker| broker.is_retiring) {
         leaves(report);
+    }
+    if instance.broker.as_ref().is_some_and(|broker| broker.is_converting) {
+        report.reasons.iter_mut().filter(|it| HELD_BY_HAND.is(it)).for_each(|it| *it = HELD_FOR_CONVERSION.with(&[]));
     }
     if report.role == Role::Master && instance.broker.as_ref().is_some_and(|broker| broker.is_half_converted) {
         report.warnings.push(HALF_CONVERTED.with(&[]));

@@ -232,6 +232,11 @@ findings! {
     HELD_BY_HAND: "stopped-by-hand",
         "it was stopped by hand", "`rocketmq-agent start {instance}` or a reboot starts it again"
         => "有人停止了它", "`rocketmq-agent start {instance}` 或重启主机会再次启动它";
+    HELD_FOR_CONVERSION: "stopped-by-hand",
+        "it is stopped while its group changes its mode",
+        "wait: the agents start it again. `rocketmq-agent operation list` shows what the conversion waits for"
+        => "它所在的组正在改变模式，所以它已停止",
+        "请等待：agent 会再次启动它。`rocketmq-agent operation list` 显示转换在等什么";
     UNIT_STOPPED_BY_HAND: "stopped-by-hand",
         "{unit} was stopped, but not by this agent",
         "`systemctl start {service}` or a reboot starts it again"
