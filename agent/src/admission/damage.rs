@@ -1,5 +1,7 @@
 //! Keeps a member from starting on a damaged commit log. RocketMQ refuses a cut file, and silently drops everything
 //! behind a broken message in its last files. So every start checks these files, even one that has a permit.
+//!
+//! A member with controllers also needs a new permit after a crash, because its group may have elected another master.
 
 use super::{Admission, PERMIT};
 use crate::{
@@ -21,19 +23,22 @@ use std::{fs, time::Duration};
 const CHECKED: Duration = Duration::from_secs(10);
 
 impl Admission {
-    /// Returns the time of an instance's permit, if the log has damage and the permit is older than `age`.
+    /// Returns the time of an instance's permit, if it is older than `age` and the log must be compared again.
     fn doubted(&self, name: &InstanceName, age: Duration) -> Option<Timestamp> {
         let written = self.written(name).filter(|it| clock::now().since(it.permit.at) >= age)?;
+        if written.abort.is_some_and(|file| unprivileged::run(self.account, || file.exists()).unwrap_or(false)) {
+            return Some(written.permit.at);
+        }
         let (log, bounds) = (written.commit_log?, Bounds { file_size: written.file_size, ..Bounds::default() });
         let flaws = unprivileged::run(self.account, || Files::open(&log)?.flaws_at_start(bounds));
         // A log that cannot be read is not known to be damaged.
         (!flaws.ok()?.ok()?.is_empty()).then_some(written.permit.at)
     }
 
-    /// Deletes the permit of a stopped instance whose log has damage, so that it is repaired and compared first.
+    /// Deletes the permit of a stopped instance whose log is in doubt, so that it is repaired and compared first.
     pub fn review(&self, name: &InstanceName) {
         if self.doubted(name, CHECKED).is_some() {
-            tracing::warn!(instance = %name, "{name}: its commit log is damaged, and is compared before it starts");
+            tracing::warn!(instance = %name, "{name}: its commit log is damaged or was not closed, and is compared before it starts");
             if let Err(error) = fs::remove_file(self.path(name, PERMIT)) {
                 tracing::warn!(instance = %name, "{name}: cannot delete its permit: {error}");
             }

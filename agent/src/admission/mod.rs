@@ -37,7 +37,10 @@ use crate::{
 };
 use rocketmq_agent_domain::{
     admission::{Grounds, Pending, Permit},
-    desired::{ExpectedBroker, launch::Launch},
+    desired::{
+        ExpectedBroker,
+        launch::{Launch, StoreFormat},
+    },
     language::in_both,
     placement::timeline::FIRST,
     vocabulary::{Cause, HostName, InstanceName, Role},
@@ -78,6 +81,9 @@ struct Written {
     /// The length of its files by then. It shows that the only file was cut.
     #[serde(default)]
     file_size: Option<u64>,
+    /// The file that a crash leaves in the store of a member with controllers.
+    #[serde(default)]
+    abort: Option<PathBuf>,
 }
 
 impl Admission {
@@ -170,7 +176,8 @@ impl Admission {
         let size =
             |log: &Path| unprivileged::run(self.account, || Files::open(log).ok()).ok()?.map(|it| it.file_size());
         let file_size = commit_log.as_deref().and_then(size);
-        let written = Written { permit, boot: self.boot.clone(), commit_log, file_size };
+        let abort = launch.store.as_ref().filter(|it| it.format == StoreFormat::Epochs).map(|it| it.root.join("abort"));
+        let written = Written { permit, boot: self.boot.clone(), commit_log, file_size, abort };
         self.write(&self.path(instance, PERMIT), &written)?;
         let _ = fs::remove_file(self.path(instance, PENDING));
         self.keep_store(instance);

@@ -102,7 +102,7 @@ impl AwaitPermit {
             // The next start of the unit runs `admit` again.
             anyhow::ensure!(
                 permit.is_none() || began.elapsed() < REVIEW,
-                "its commit log is damaged, and was not repaired"
+                "its commit log is damaged or was not closed, and was not compared"
             );
             let pending = admission.pending(&self.instance);
             let waits = || text!("waiting for permission to start", "等待准许启动");
