@@ -17,12 +17,15 @@ use crate::{
     workload::{TOPIC, Workload},
 };
 use rocketmq_agent::rocketmq::remoting::{Broker, OutgoingMessage, SendStatus};
-use rocketmq_agent_domain::{placement::place, topology, vocabulary::Role};
+use rocketmq_agent_domain::{placement::place, runtime::quorum, topology, vocabulary::Role};
 use std::{
     collections::BTreeSet,
     fs,
     time::{Duration, Instant},
 };
+
+/// The time limit of a send that looks whether a group serves.
+const HASTE: Duration = Duration::from_millis(500);
 
 pub fn suites() -> Vec<Suite<Lab>> {
     let lab = || Lab::with_defaults("5.5.0", "controller", &["vm1", "vm2", "vm3"]);
@@ -32,6 +35,8 @@ pub fn suites() -> Vec<Suite<Lab>> {
             lab,
             claims: claims![Lab:
                 failover::init_sets_up_two_hosts_and_a_witness,
+                failover::a_killed_master_is_compared_before_it_follows,
+                failover::masters_go_on_without_the_host_of_their_slaves,
                 failover::ten_losses_of_a_host_need_no_person_and_lose_nothing,
                 bring_up::stopping_the_hosts_leaves_no_abort_file,
             ],
@@ -96,7 +101,7 @@ pub fn ten_losses_of_a_host_need_no_person_and_lose_nothing(lab: &mut Lab) {
         let lost = lab.master_of(GROUPS[0]);
         let other = if lost == "vm1" { "vm2" } else { "vm1" };
         let addresses = GROUPS.map(|group| lab.instance(other, group).unwrap().address.to_string());
-        let members = addresses.map(|address| Broker::new(&lab.client, address, Duration::from_millis(500)));
+        let members = addresses.map(|address| Broker::new(&lab.client, address, HASTE));
         let began = Instant::now();
         lab.vm(lost).vanish();
         let before = clients.acknowledged_by(GROUPS[0]);
@@ -123,6 +128,34 @@ fn all_is_well(lab: &Lab, mut clients: Workload) {
     clients.all_is_delivered(lab);
 }
 
+pub fn a_killed_master_is_compared_before_it_follows(lab: &mut Lab) {
+    let (clients, group) = (Workload::start(lab, "killed"), GROUPS[0]);
+    let vm = lab.host(lab.master_of(group));
+    let permits = || vm.journal(&format!("rocketmq-admission@{group}"), 500).matches("may start").count();
+    let before = permits();
+    assert!(vm.exec(&["systemctl", "kill", "--signal=KILL", &format!("rocketmq-{group}")]).status.success());
+    until(LONG, "it has a new permit", || permits() > before);
+    all_is_well(lab, clients);
+}
+
+/// Prints how soon a master that waited for all members acknowledges alone.
+pub fn masters_go_on_without_the_host_of_their_slaves(lab: &mut Lab) {
+    let (clients, group) = (Workload::start(lab, "alone"), GROUPS[0]);
+    for _ in 0..3 {
+        let (host, lost) = (lab.master_of(group), lab.in_role(group, Role::Slave)[0]);
+        let is_fixed = || lab.wait(lab.broker(host, group).config()).is_ok_and(|it| quorum::is_fixed(&it));
+        until(LONG, "it waits for all members", is_fixed);
+        let master = Broker::new(&lab.client, lab.instance(host, group).unwrap().address.to_string(), HASTE);
+        let began = Instant::now();
+        lab.vm(lost).vanish();
+        until(LONG, "it takes sends", || takes_sends(lab, &master));
+        println!("  {lost}: {:.1?}", began.elapsed());
+        lab.vm(lost).boot();
+        until_both_have_two_copies(lab);
+    }
+    all_is_well(lab, clients);
+}
+
 pub fn an_import_places_what_runs(lab: &mut Lab) {
     let (vm1, hosts) = (&lab.vms[0], "--host vm1=10.77.0.1 --host vm2=10.77.0.2 --host vm3=10.77.0.3");
     let notes = ok(vm1, &format!("import 10.77.0.1 {hosts} >/root/imported.toml"));
@@ -139,7 +172,7 @@ pub fn an_import_places_what_runs(lab: &mut Lab) {
 /// No controller sees the masters end.
 pub fn the_members_follow_again_after_a_blackout(lab: &mut Lab) {
     let clients = Workload::start(lab, "blackout");
-    let epochs = |lab: &Lab| GROUPS.map(|it| lab.wait(lab.broker(lab.master_of(it), it).epochs()).unwrap());
+    let epochs = |lab: &Lab| GROUPS.map(|it| lab.wait(lab.broker(lab.master_of(it), it).epochs()).unwrap().0);
     let before = epochs(lab);
     lab.vms.iter_mut().rev().for_each(Vm::vanish);
     lab.vms.iter_mut().for_each(Vm::boot);

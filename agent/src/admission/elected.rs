@@ -16,7 +16,6 @@ use crate::{
     store::{commit_log::LocalLog, elected, mark, master_tables, rewind},
     sync::PairError,
 };
-use futures_util::future::join_all;
 use rocketmq_agent_domain::{
     admission::{
         Grounds, Pending,
@@ -92,10 +91,7 @@ impl Admission {
 /// Returns the leader of the controllers, and what it knows of a store's group.
 async fn group_state(desired: &Desired, store: &StoreIdentity) -> Result<(Controller, SyncState), Text> {
     let (client, group) = (channel::client(desired), store.broker.as_str());
-    let all: Vec<_> = desired.controllers.iter().map(|it| Controller::new(&client, it.to_string(), TIMEOUT)).collect();
-    let said = join_all(all.iter().map(Controller::metadata)).await;
-    let leader = all.into_iter().zip(said).find(|(_, said)| said.as_ref().is_ok_and(|said| said.is_leader));
-    let (leader, _) = leader.ok_or_else(|| text!("no controller leads", "没有 controller 是 leader"))?;
+    let leader = Controller::leader(&client, &desired.controllers, TIMEOUT).await?;
     let mut states = leader.sync_states(&[group]).await.map_err(|error| chain(&error))?;
     Ok((leader, states.remove(group).unwrap_or_default()))
 }
@@ -258,7 +254,7 @@ impl<'c> Candidate<'c> {
             Some(_) if is_new => Attempt::Granted(Grounds::Compared),
             Some((_, Err(error))) => admission.silence(&seeker, &channel, &own, &error.in_words(), tries).await?,
             Some((log, Ok(other))) => {
-                let mut epochs = channel.broker.epochs().await?;
+                let (mut epochs, _) = channel.broker.epochs().await?;
                 anyhow::ensure!(!epochs.is_empty(), text!("its master has no epoch yet", "它的主节点还没有 epoch"));
                 let attempt = match admission.is_to_resync(name) {
                     true => repair::slave(admission, &seeker, log, own, &other).await?,

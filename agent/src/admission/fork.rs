@@ -81,7 +81,7 @@ impl Admission {
         let own = store.and_then(|store| delivered::consumed(&store.root, self.account).ok()).unwrap_or_default();
         let may_lack_groups = is_unclean && of_slaves.is_none();
         let ceilings = furthest(&own, &of_slaves.unwrap_or_default());
-        let order = Rewind { fork, at: clock::now(), ceilings, may_lack_groups, is_applied: false, is_overdue: false };
+        let order = Rewind { ceilings, may_lack_groups, ..Rewind::to(fork, clock::now()) };
         Ok(rewind::order(&instance.launch, order)?)
     }
 

@@ -21,7 +21,7 @@ use rocketmq_agent_domain::{
     desired::{Instance, send_fence},
     health::{
         durability::{Alone, Step},
-        facts::BrokerFacts,
+        facts::{BrokerFacts, SyncState},
         fence::Process,
         sync_policy::may_be_cut_off,
     },
@@ -33,20 +33,28 @@ use std::{collections::BTreeMap, pin::pin, time::Instant};
 use tokio::sync::watch;
 use tracing::{debug, info, warn};
 
-pub(super) async fn run(mut jvm: Jvm, fenced: watch::Sender<Running>) {
+/// `news` is what the controllers say between two rounds.
+pub(super) async fn run(mut jvm: Jvm, fenced: watch::Sender<Running>, mut news: watch::Receiver<Option<SyncState>>) {
     let mut opened = pin!(registration::until_due(jvm.clone()).fuse());
     let (mut task, mut slave) = (Task::new(jvm.clone(), fenced), wake_up::Slave::default());
     loop {
         // Cancel-safe: the start goes on where it was, and a round stays pending.
-        tokio::select! {
-            Some(broker) = &mut opened => drop(registration::force(&broker).await),
-            goal = jvm.round() => {
-                let Some(goal) = goal else { return };
-                let Some((instance, facts)) = goal.desired.instance(&jvm.name).zip(jvm.facts()) else { continue };
-                slave.converge(&jvm.client, instance, &facts).await;
-                task.converge(&goal, instance, &facts).await;
+        let goal = tokio::select! {
+            Some(broker) = &mut opened => {
+                registration::force(&broker).await;
+                continue;
             }
+            goal = jvm.round() => goal,
+            Ok(()) = news.changed() => Some(jvm.inputs.goal(&jvm.client)),
+        };
+        let Some(goal) = goal else { return };
+        let found = goal.desired.instance(&jvm.name).zip(jvm.facts());
+        let Some((instance, mut facts)) = found.filter(|_| !goal.waits) else { continue };
+        if let (Some(members), Some(state)) = (&mut facts.members, news.borrow().clone()) {
+            members.sync = Some(Fact::Known(state));
         }
+        slave.converge(&jvm.client, instance, &facts).await;
+        task.converge(&goal, instance, &facts).await;
     }
 }
 
@@ -171,6 +179,7 @@ impl Task {
             Action::EndAlone => alone::end(launch),
             Action::Replicate(Step::Flush(flush)) => keys.push((OnlineKey::FlushDiskType, flush.name().to_owned())),
             Action::Replicate(Step::WaitFor(count)) => keys.push((OnlineKey::InSyncReplicas, count.to_string())),
+            Action::FixQuorum(is_fixed) => keys.push((OnlineKey::AllAckInSyncStateSet, (!is_fixed).to_string())),
             Action::SetKeys(all) => keys.extend(all.iter().map(|(key, value)| (key, value.to_owned()))),
             Action::NoteKeys(_) => {}
             Action::Register => return Ok(registration::force(broker).await),

@@ -21,22 +21,14 @@ impl Election<'_> {
     /// # Errors
     /// No controller leads, or it refuses.
     pub async fn hold(&self, client: &Client, controllers: &[SocketAddr]) -> anyhow::Result<Option<Replica>> {
-        for address in controllers {
-            let controller = Controller::new(client, address.to_string(), TIMEOUT);
-            if !controller.metadata().await.is_ok_and(|said| said.is_leader) {
-                continue;
-            }
-            let state = controller.sync_states(&[self.group]).await?.remove(self.group).unwrap_or_default();
-            let is_wanted =
-                |it: &Replica| self.heir.as_ref().is_none_or(|heir| heir.as_ref() == Some(&it.broker_address));
-            let mut others =
-                state.in_sync_replicas.into_iter().filter(|it| it.alive && it.broker_address != self.master);
-            let next = others.find(is_wanted);
-            if let Some(next) = &next {
-                controller.elect(self.cluster, self.group, next.broker_id).await?;
-            }
-            return Ok(next);
+        let controller = Controller::leader(client, controllers, TIMEOUT).await.map_err(anyhow::Error::msg)?;
+        let state = controller.sync_states(&[self.group]).await?.remove(self.group).unwrap_or_default();
+        let is_wanted = |it: &Replica| self.heir.as_ref().is_none_or(|heir| heir.as_ref() == Some(&it.broker_address));
+        let mut others = state.in_sync_replicas.into_iter().filter(|it| it.alive && it.broker_address != self.master);
+        let next = others.find(is_wanted);
+        if let Some(next) = &next {
+            controller.elect(self.cluster, self.group, next.broker_id).await?;
         }
-        anyhow::bail!(text!("no controller leads", "没有 controller 是 leader"))
+        Ok(next)
     }
 }

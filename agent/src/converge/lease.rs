@@ -1,5 +1,5 @@
-//! Watches an elected master, and has the loop end it when its lease runs out: `rocketmq_agent_domain::health::lease`.
-//! A round of the probe takes too long for that while hosts are silent.
+//! Watches the slaves of an elected master, and asks the controllers when one is gone. A round of the probe takes too long
+//! for that while hosts are silent. The loop ends a master whose lease runs out: `rocketmq_agent_domain::health::lease`.
 
 use super::Jvm;
 use crate::{
@@ -9,65 +9,74 @@ use crate::{
 use futures_util::future::join_all;
 use rocketmq_agent_domain::{
     desired::ExpectedBroker,
-    health::lease::{Lease, Standing},
+    health::{
+        facts::SyncState,
+        lease::{Lease, Standing},
+    },
+    runtime::quorum,
     vocabulary::Role,
 };
 use std::{
     net::SocketAddr,
     time::{Duration, Instant},
 };
-use tokio::time::sleep;
+use tokio::{sync::watch, time::sleep};
 
 const EVERY: Duration = Duration::from_millis(500);
 const TIMEOUT: Duration = Duration::from_millis(1500);
 
-pub(super) async fn run(mut jvm: Jvm) {
-    let (mut lease, began) = (Lease::default(), Instant::now());
+/// `news` gets what the controllers say while sends wait for a slave that is gone. It is newer than the probe's facts.
+pub(super) async fn run(mut jvm: Jvm, news: watch::Sender<Option<SyncState>>) {
+    let (mut lease, began, mut slaves) = (None, Instant::now(), Vec::<Socket>::new());
+    let tell = |state: Option<SyncState>| news.send_if_modified(|it| std::mem::replace(it, state) != *it);
     while let Some(goal) = jvm.round().await {
         let Some(instance) = goal.desired.instance(&jvm.name) else { continue };
         let Some(expected) = instance.broker.as_ref().filter(|it| it.has_controllers()) else { continue };
-        if jvm.is_reported(|it| it.role == Role::Slave) {
+        let is_fixed = jvm.facts().is_some_and(|it| it.config.known().is_some_and(quorum::is_fixed));
+        let (lease, all) = (lease.get_or_insert_with(|| Lease::new(is_fixed)), expected.others().len());
+        if !lease.is_held() && jvm.is_reported(|it| it.role == Role::Slave) {
+            tell(None);
             continue;
         }
-        let mut slaves = Vec::<Socket>::new();
-        loop {
-            if !slaves.iter().any(|it| it.stands().unwrap_or(false)) {
+        for look in 0.. {
+            slaves.retain(|it| it.stands().unwrap_or(false));
+            if slaves.is_empty() || look == 0 && slaves.len() < all {
                 let Ok(sockets) = Sockets::read() else { break };
                 // listenPort + 1, see BrokerSeat::ha_port.
                 slaves = sockets.accepted(instance.address.port().saturating_add(1));
             }
-            let standing = match slaves.is_empty() {
-                false => Standing::Followed,
-                true if lease.is_held() => ask(&jvm, &jvm.inputs.goal(&jvm.client).desired.controllers, expected).await,
-                true => break,
+            let asks = slaves.is_empty() && lease.is_held() || is_fixed && slaves.len() < all;
+            let (standing, state) = match asks {
+                true => ask(&jvm, &goal.desired.controllers, expected).await,
+                false => (Standing::Settled, None),
             };
-            if lease.has_run_out(standing, began.elapsed()) {
+            tell(state);
+            if lease.has_run_out(if slaves.is_empty() { standing } else { Standing::Followed }, began.elapsed()) {
                 jvm.inputs.cuts.depose(jvm.pid);
+            }
+            if !asks && slaves.is_empty() || jvm.inputs.rounds.has_changed().unwrap_or(true) {
+                break;
             }
             sleep(EVERY).await;
         }
     }
 }
 
-/// Asks the controllers about a member that has no slave. All but their leader refuse.
-async fn ask(jvm: &Jvm, controllers: &[SocketAddr], expected: &ExpectedBroker) -> Standing {
-    let (group, address) = ([expected.group.as_str()], expected.client_address.to_string());
+/// Returns the standing that a member has without a slave, and its group's state. All controllers but their leader refuse.
+pub(super) async fn ask(
+    jvm: &Jvm,
+    controllers: &[SocketAddr],
+    expected: &ExpectedBroker,
+) -> (Standing, Option<SyncState>) {
+    let group = [expected.group.as_str()];
     let all: Vec<_> = controllers.iter().map(|it| Controller::new(&jvm.client, it.to_string(), TIMEOUT)).collect();
     let said = join_all(all.iter().map(|it| it.sync_states(&group))).await;
     // A leader that is cut off too still answers for some seconds.
     let silent = said.iter().filter(|it| it.as_ref().is_err_and(|error| error.response_code().is_none()));
     if silent.count() * 2 >= all.len() {
-        return Standing::CutOff;
+        return (Standing::CutOff, None);
     }
-    let Some(state) = said.iter().flatten().find_map(|states| states.get(group[0])) else {
-        return Standing::Replaceable;
-    };
-    let own =
-        || state.in_sync_replicas.iter().chain(&state.not_in_sync_replicas).filter(|it| it.broker_address == address);
-    match state.master_broker_id.is_some_and(|master| own().all(|it| it.broker_id != master)) {
-        true if own().any(|it| it.alive) => Standing::Settled,
-        true => Standing::Deposed,
-        false if state.in_sync_replicas.iter().all(|it| it.broker_address == address) => Standing::Settled,
-        false => Standing::Replaceable,
-    }
+    let state = said.iter().flatten().find_map(|states| states.get(group[0])).map(SyncState::from);
+    let own = expected.client_address.to_string();
+    (state.as_ref().map_or(Standing::Replaceable, |state| Standing::of(&own, state)), state)
 }

@@ -4,6 +4,7 @@
 
 mod broker;
 pub mod election;
+mod epochs;
 pub mod fences;
 mod lease;
 pub mod metadata;
@@ -135,9 +136,10 @@ impl Jvm {
         }
         // Long tables must not hold up the connection that sets fences.
         let beside = || Self { client: Client::new(TIMEOUT), ..self.clone() };
+        let (told, news) = watch::channel(None);
         tokio::join!(
-            broker::run(self.clone(), fenced),
-            lease::run(beside()),
+            broker::run(self.clone(), fenced, news),
+            lease::run(beside(), told),
             rewind::run(beside()),
             metadata::run(beside()),
             metadata::heirs::run(beside()),

@@ -1,7 +1,7 @@
 //! Moves the consumers of a master back to the fork, after its log was shortened. Every round of the probe wakes it.
-//! Admission leaves the order; the rules are in `rocketmq_agent_domain::admission::rewind`.
+//! Admission or [`epochs`] leaves the order; the rules are in `rocketmq_agent_domain::admission::rewind`.
 
-use super::Jvm;
+use super::{Goal, Jvm, epochs};
 use crate::{
     rocketmq::remoting::{Broker, RemotingError},
     store::{commit_log::LocalLog, rewind},
@@ -11,16 +11,20 @@ use rocketmq_agent_domain::{
         offsets::Offsets,
         rewind::{QueueForks, Reset, Rewind, queues},
     },
-    desired::Instance,
+    desired::{ExpectedBroker, Instance},
     vocabulary::{Role, Timestamp},
 };
 use std::{
     collections::BTreeSet,
+    sync::Arc,
     time::{Duration, Instant},
 };
+use tokio::time::timeout;
 use tracing::{debug, error, info, warn};
 
 const TIMEOUT: Duration = Duration::from_secs(5);
+/// The longest pause between two looks at a member that may be elected.
+const LOOK: Duration = Duration::from_secs(1);
 /// How long an order lasts once the master answers. Clients ask for routes every 30 s, and send a heartbeat as often.
 const WINDOW: Duration = Duration::from_secs(120);
 
@@ -46,15 +50,21 @@ struct Master<'m> {
 
 pub(super) async fn run(mut jvm: Jvm) {
     let mut last: Option<Run> = None;
-    while let Some(goal) = jvm.round().await {
+    while let Some(goal) = next_look(&mut jvm).await {
         let Some(instance) = goal.desired.instance(&jvm.name).filter(|it| it.launch.role != Role::Slave) else {
+            continue;
+        };
+        let reviewed = if needs_quorum(instance) { epochs::review(&jvm, &goal, instance).await } else { Ok(false) };
+        let Ok(has_master_id) = reviewed.map_err(|error| debug!("{}: no look at its epochs: {error:#}", jvm.name))
+        else {
             continue;
         };
         let (name, note) = (&jvm.name, rewind::note(&instance.launch));
         let (Ok(Some(order)), Some(store)) = (note.read(), &instance.launch.store) else { continue };
-        if instance.launch.role == Role::Member && !jvm.is_reported(|it| it.role == Role::Master) {
+        let leads = has_master_id && order.is_unfenced || jvm.is_reported(|it| it.role == Role::Master);
+        if instance.launch.role == Role::Member && !leads {
             // Another member was elected, and this one takes its offsets.
-            if jvm.is_reported(|it| it.role == Role::Slave && it.is_ready()) {
+            if !has_master_id && jvm.is_reported(|it| it.role == Role::Slave && it.is_ready()) {
                 note.remove().unwrap_or_else(|error| warn!("{:#}", anyhow::Error::from(error)));
             }
             continue;
@@ -79,6 +89,19 @@ pub(super) async fn run(mut jvm: Jvm) {
             }
             Err(error) => warn!(instance = %name, "{name}: cannot move its consumers back yet: {error:#}"),
         }
+    }
+}
+
+fn needs_quorum(instance: &Instance) -> bool {
+    instance.broker.as_ref().is_some_and(ExpectedBroker::needs_quorum)
+}
+
+/// Waits for the next round. An election must be seen before clients come, and a round is slow while a host is silent.
+async fn next_look(jvm: &mut Jvm) -> Option<Arc<Goal>> {
+    let goal = Arc::clone(&jvm.inputs.goal.borrow());
+    match !goal.waits && goal.desired.instance(&jvm.name).is_some_and(needs_quorum) {
+        true => timeout(LOOK, jvm.round()).await.unwrap_or_else(|_| Some(jvm.inputs.goal(&jvm.client))),
+        false => jvm.round().await,
     }
 }
 

@@ -16,7 +16,7 @@ use crate::{
     host::{machine, web},
     rocketmq::{
         acl,
-        remoting::{Broker, Client, ClusterInfo, HA_HEARTBEAT, SyncState, WakeUp},
+        remoting::{Broker, Client, ClusterInfo, HA_HEARTBEAT, WakeUp},
     },
     store::disk_gate,
     supervise::sockets::Sockets,
@@ -25,7 +25,7 @@ use futures_util::future::{join, join_all};
 use rocketmq_agent_domain::{
     desired::{Desired, Elections, ExpectedBroker, Instance, send_fence},
     health::{
-        facts::{BrokerFacts, HaConnection, MemberFacts, Runtime, ServiceFacts, SyncState as InSync},
+        facts::{BrokerFacts, HaConnection, MemberFacts, Runtime, ServiceFacts},
         forecast::DiskTrend,
         hang::Others,
         lag::LagClock,
@@ -295,11 +295,8 @@ impl Prober {
             let broker = Broker::new(&self.client, other.address.to_string(), TIMEOUT);
             (other.client_address, others(broker.log_ends().await))
         }));
-        let in_sync = |state: &SyncState| InSync {
-            in_sync: state.in_sync_replicas.iter().map(|it| it.broker_address.clone()).collect(),
-        };
         let sync = elections.by_controllers.then(|| match controllers.states.get(expected.group.as_str()) {
-            Some(Fact::Known(state)) => Fact::Known(in_sync(state)),
+            Some(Fact::Known(state)) => Fact::Known(state.into()),
             Some(Fact::Unknown(why)) => Fact::Unknown(why.clone()),
             None => Fact::Unknown(text!("the controllers have not been asked", "没有询问过 controller")),
         });
@@ -380,7 +377,7 @@ fn agrees(config: &BTreeMap<String, String>, expected: &ExpectedBroker) -> bool 
     is_its_own
         && WakeUp::of(config) != WakeUp::Unfinished
         && !send_fence::says_so(config)
-        && expected.config.iter().all(|(key, wanted)| config.get(key) == Some(wanted))
+        && expected.config.iter().all(|(key, wanted)| config.get(key) == Some(wanted) || expected.is_of_quorum(key))
         && expected.live.iter().all(|(key, wanted)| config.get(key.name()).is_none_or(|found| found == wanted))
 }
 

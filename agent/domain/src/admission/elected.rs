@@ -5,6 +5,7 @@
 //! their logs to its length (5.5.0 `AutoSwitchHAClient.doTruncate`).
 
 use crate::vocabulary::HostName;
+use serde::{Deserialize, Serialize};
 
 /// A member as the controllers know it.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -46,6 +47,22 @@ pub fn way(in_sync: &[Known], own: Option<u64>, is_whole: bool) -> Way {
     }
 }
 
+/// The time of one master in the log of its group.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "camelCase", default)]
+pub struct Epoch {
+    pub epoch: u32,
+    pub start_offset: u64,
+}
+
+/// Returns where the first master after the epoch `known` began. A log without that epoch has been cut or founded anew,
+/// and only its last election counts. The founder has epoch 1, and succeeds nobody.
+pub fn fork_since(known: Epoch, epochs: &[Epoch]) -> Option<u64> {
+    let next =
+        epochs.iter().position(|it| *it == known && it.epoch > 0).map_or(epochs.len().saturating_sub(1), |at| at + 1);
+    epochs.get(next).filter(|it| it.epoch > 1).map(|it| it.start_offset)
+}
+
 #[cfg(test)]
 #[allow(clippy::unwrap_used)]
 mod tests {
@@ -81,5 +98,13 @@ mod tests {
         assert_eq!(way(&both[1..], Some(1), true), Way::Wait(vec![vm2()]));
         assert_eq!(way(&both, None, true), Way::Wait(vec![vm2()]), "an emptied store has no id");
         assert_eq!(way(&[], None, true), Way::Start);
+    }
+
+    #[test]
+    fn consumers_go_back_to_the_first_election_that_no_agent_has_seen() {
+        let all = [0, 1, 2, 4].map(|epoch| Epoch { epoch, start_offset: 100 * u64::from(epoch) });
+        assert_eq!(all.map(|known| fork_since(known, &all)), [Some(400), Some(200), Some(400), None]);
+        let foreign = Epoch { epoch: 1, start_offset: 7 };
+        assert_eq!([4, 2, 0].map(|length| fork_since(foreign, &all[..length])), [Some(400), None, None]);
     }
 }

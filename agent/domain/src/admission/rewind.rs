@@ -32,6 +32,9 @@ pub struct Rewind {
     /// The master has refused the order for so long that it takes sends again. The agent goes on trying.
     #[serde(default)]
     pub is_overdue: bool,
+    /// The master was elected and takes sends already, so a fence would only make some fail.
+    #[serde(default)]
+    pub is_unfenced: bool,
 }
 
 /// One consumer offset to set.
@@ -74,9 +77,15 @@ pub fn clamp(offsets: &mut Offsets, forks: &QueueForks) {
 }
 
 impl Rewind {
+    /// Returns an order without ceilings.
+    pub fn to(fork: u64, at: Timestamp) -> Self {
+        let ceilings = Offsets::new();
+        Self { fork, at, ceilings, may_lack_groups: false, is_applied: false, is_overdue: false, is_unfenced: false }
+    }
+
     /// Returns whether the master must refuse sends for this order.
     pub fn is_fence(&self) -> bool {
-        !self.is_applied && !self.is_overdue
+        !self.is_applied && !self.is_overdue && !self.is_unfenced
     }
 
     pub fn warning(&self) -> Option<Cause> {
@@ -91,7 +100,8 @@ impl Rewind {
             return Self { ceilings, ..self };
         }
         let may_lack_groups = self.may_lack_groups || earlier.may_lack_groups;
-        Self { fork: self.fork.min(earlier.fork), at: self.at.min(earlier.at), ceilings, may_lack_groups, ..self }
+        let (fork, at) = (self.fork.min(earlier.fork), self.at.min(earlier.at));
+        Self { fork, at, ceilings, may_lack_groups, is_unfenced: self.is_unfenced && !earlier.is_fence(), ..self }
     }
 
     /// Returns the offsets to set for the queues in `present`. A queue without a known fork is left out.
@@ -131,7 +141,7 @@ mod tests {
     }
 
     fn order(fork: u64, ceilings: Offsets) -> Rewind {
-        Rewind { fork, at: Timestamp(fork), ceilings, may_lack_groups: false, is_applied: false, is_overdue: false }
+        Rewind { ceilings, ..Rewind::to(fork, Timestamp(fork)) }
     }
 
     fn set(ceiling: Offsets, present: Offsets, fork: i64) -> Vec<i64> {

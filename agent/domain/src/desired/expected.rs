@@ -10,12 +10,15 @@ use crate::{
     },
     rocketmq::{
         acl, flush,
-        online::{Live, live, unnamed},
+        online::{Live, OnlineKey, live, unnamed},
     },
     topology::{Host, Topology},
-    vocabulary::{BrokerName, HostName, Role, Size},
+    vocabulary::{BrokerName, HostName, Role, Size, Version},
 };
 use std::{collections::BTreeMap, net::SocketAddr};
+
+/// The last release that is known to ask the controllers before it drops a slave. 5.5.0 and 5.5.1 do not.
+const LAST_TO_ASK: Version = Version::new(5, 3, 3);
 
 /// A broker as others see it, for example another member of the same group.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -39,6 +42,8 @@ pub struct Elections {
     pub least: usize,
     /// Controllers elect the master; if false, the group itself does.
     pub by_controllers: bool,
+    /// A master of its release may drop a slave without the controllers.
+    pub needs_quorum: bool,
 }
 
 /// How a broker must look from outside.
@@ -106,6 +111,17 @@ impl ExpectedBroker {
         self.elections.as_ref().is_some_and(|elections| elections.by_controllers)
     }
 
+    /// Returns whether the agent fixes the number of members that it waits for as an elected master.
+    pub fn needs_quorum(&self) -> bool {
+        self.elections.as_ref().is_some_and(|elections| elections.needs_quorum)
+    }
+
+    /// Returns whether the agent changes a key for that, so that it may differ from the file.
+    pub fn is_of_quorum(&self, key: &str) -> bool {
+        self.needs_quorum()
+            && [OnlineKey::AllAckInSyncStateSet, OnlineKey::InSyncReplicas].iter().any(|it| it.name() == key)
+    }
+
     pub fn others(&self) -> Vec<&Partner> {
         let elected = self.elections.iter().flat_map(|elections| &elections.others);
         self.partners.iter().chain(elected).collect()
@@ -168,19 +184,20 @@ pub(super) fn broker(
         .filter(|(id, _)| *id != seat.broker_id && replicates(*id))
         .map(|(_, partner)| partner)
         .collect();
+    let version = topology.version_of(&seat.group);
     let (partners, elections) = match seat.elected {
         true => {
             let by_controllers = topology.mode.has_controllers();
             let all = others.len() + 1;
             let least = if by_controllers { conf::least_in_sync(all) } else { all / 2 + 1 };
-            (Vec::new(), Some(Elections { others, least, by_controllers }))
+            let needs_quorum = by_controllers && version > LAST_TO_ASK;
+            (Vec::new(), Some(Elections { others, least, by_controllers, needs_quorum }))
         }
         false => (others, None),
     };
     let sync = placement.mode_of(topology, seat).waits_for_slave();
     // RocketMQ lets the last member of such a group acknowledge alone, and tells nobody before.
     let may_be_alone = elections.as_ref().is_some_and(|it| it.by_controllers && it.least == 1);
-    let version = topology.version_of(&seat.group);
     let is_told = sync && seat.role() == Role::Master && version.is_5();
     // Values with a secret key are not compared. If the key is wrong, the broker rejects it.
     let config = lines.iter().filter(|(_, value)| !acl::has_secret(value)).cloned().collect();

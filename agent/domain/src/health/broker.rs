@@ -99,7 +99,7 @@ fn judge_config(expected: &ExpectedBroker, facts: &BrokerFacts, report: &mut Ins
                 Some(count) if count > 1 => finding::SYNC_LOWERED_TO.with(&[("key", key), ("count", &count)]),
                 _ => finding::SYNC_LOWERED.with(&[("key", key)]),
             });
-        } else if found != Some(wanted) {
+        } else if found != Some(wanted) && !expected.is_of_quorum(key) {
             let found = found.map_or("nothing".to_owned(), |value| format!("\"{value}\""));
             let values: [(&str, &dyn Display); 3] = [("key", key), ("found", &found), ("wanted", wanted)];
             findings.reasons.push(finding::CONFIG_DIFFERS.with(&values));

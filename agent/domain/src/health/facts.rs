@@ -86,6 +86,10 @@ pub struct MemberFacts {
 pub struct SyncState {
     /// Registered addresses of the members that have every acknowledged message. Only one of these can be elected.
     pub in_sync: BTreeSet<String>,
+    /// The member that was elected last. It may be dead.
+    pub master: Option<String>,
+    /// The members whose heartbeats arrive.
+    pub alive: BTreeSet<String>,
 }
 
 /// What a controller says of itself and the others (CONTROLLER_GET_METADATA_INFO).

@@ -1,9 +1,10 @@
 //! Decides when an elected master must end, because its group may have another one. Pure.
 //!
 //! A master drops a slave from its in-sync set as soon as their connection closes, without the controllers' consent (5.5.0
-//! `AutoSwitchHAService.removeConnection`). It then acknowledges and delivers alone, and cuts those messages off when it
-//! learns of the election. A silent connection closes after 20 s.
+//! `AutoSwitchHAService.removeConnection`). Unless its quorum is fixed, it then acknowledges alone, and cuts those
+//! messages off when it learns of the election. A silent connection closes after 20 s.
 
+use super::facts::SyncState;
 use std::time::Duration;
 
 /// A master may be without slaves and controllers for so long. They elect another one after 10 s at the earliest.
@@ -24,14 +25,31 @@ pub enum Standing {
     CutOff,
 }
 
+impl Standing {
+    /// Returns the standing of the member with this address, which has no slave.
+    pub fn of(own: &str, group: &SyncState) -> Self {
+        match group.master.as_ref().is_some_and(|master| master != own) {
+            true if group.alive.contains(own) => Self::Settled,
+            true => Self::Deposed,
+            false if group.in_sync.iter().all(|it| it == own) => Self::Settled,
+            false => Self::Replaceable,
+        }
+    }
+}
+
 /// What the looks at one process have found so far.
-#[derive(Debug, Clone, Default)]
+#[derive(Debug, Clone)]
 pub struct Lease {
     is_held: bool,
     cut_off_at: Option<Duration>,
 }
 
 impl Lease {
+    /// `is_held`: an earlier agent saw the process with a slave.
+    pub fn new(is_held: bool) -> Self {
+        Self { is_held, cut_off_at: None }
+    }
+
     /// Returns whether the process had a slave that may succeed it.
     pub fn is_held(&self) -> bool {
         self.is_held
@@ -51,7 +69,7 @@ mod tests {
 
     /// Returns the look that ends the process. They are 2 s apart.
     fn end(looks: &[Standing]) -> Option<usize> {
-        let mut lease = Lease::default();
+        let mut lease = Lease::new(false);
         looks.iter().zip(0..).position(|(it, at)| lease.has_run_out(*it, Duration::from_secs(2 * at)))
     }
 
@@ -60,6 +78,16 @@ mod tests {
         assert_eq!(end(&[Followed, Replaceable, Deposed]), Some(2));
         assert_eq!(end(&[Followed, CutOff, CutOff, CutOff]), Some(3));
         assert_eq!(end(&[Followed, CutOff, CutOff, Replaceable, CutOff, CutOff, Followed]), None);
+    }
+
+    #[test]
+    fn only_a_member_that_the_controllers_take_for_dead_is_deposed() {
+        let all = |names: &str| names.chars().map(String::from).collect();
+        let of = |master: &str, in_sync, alive| {
+            Standing::of("a", &SyncState { master: Some(master.to_owned()), in_sync: all(in_sync), alive: all(alive) })
+        };
+        assert_eq!([of("b", "b", "b"), of("b", "b", "ab")], [Deposed, Settled]);
+        assert_eq!([of("a", "ab", "a"), of("a", "a", "a")], [Replaceable, Settled]);
     }
 
     #[test]

@@ -163,7 +163,7 @@ fn judge_slave(
 
 #[cfg(test)]
 #[allow(clippy::unwrap_used)]
-mod tests {
+pub(crate) mod tests {
     use super::*;
     use crate::{
         desired::{HostFacts, Instance, Java, desired},
@@ -176,7 +176,7 @@ mod tests {
     use std::collections::BTreeMap;
 
     /// vm1's member of a group of three on vm1, vm2 and vm3.
-    fn instance(mode: &str) -> Instance {
+    pub fn instance(mode: &str) -> Instance {
         let mut text = format!("[cluster]\nmode = \"{mode}\"\n[rocketmq]\nversion = \"5.5.0\"\n");
         for host in 1..=3 {
             text += &format!("[[host]]\nname = \"vm{host}\"\naddress = \"10.0.0.{host}\"\n");
@@ -188,7 +188,7 @@ mod tests {
         desired.instance(&"broker-a".parse().unwrap()).unwrap().clone()
     }
 
-    fn address(host: u8) -> String {
+    pub fn address(host: u8) -> String {
         format!("10.0.0.{host}:10911")
     }
 
@@ -202,7 +202,7 @@ mod tests {
             let facts = PartnerFacts { min_offset: Some(0), max_offset: 1000 };
             (address(host).parse().unwrap(), Fact::Known(facts))
         });
-        let sync = SyncState { in_sync: (1..=3).map(address).collect() };
+        let sync = SyncState { in_sync: (1..=3).map(address).collect(), ..SyncState::default() };
         let mut facts = BrokerFacts {
             unauthorized: None,
             missing_topics: Default::default(),
@@ -235,7 +235,7 @@ mod tests {
     }
 
     fn in_sync(facts: &mut BrokerFacts, hosts: &[u8]) {
-        let sync = SyncState { in_sync: hosts.iter().map(|host| address(*host)).collect() };
+        let sync = SyncState { in_sync: hosts.iter().map(|host| address(*host)).collect(), ..SyncState::default() };
         facts.members.as_mut().unwrap().sync = Some(Fact::Known(sync));
     }
 

@@ -21,7 +21,7 @@ pub mod lag;
 pub mod lease;
 pub mod listing;
 pub mod lost_host;
-mod member;
+pub(crate) mod member;
 pub mod namesrv;
 pub mod permission;
 mod pressure;

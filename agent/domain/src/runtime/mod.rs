@@ -4,6 +4,7 @@
 //! An agent that restarts forgets its memory, which only makes it wait longer.
 
 mod gate;
+pub mod quorum;
 mod registration;
 mod replication;
 
@@ -31,6 +32,9 @@ pub type Config = BTreeMap<String, String>;
 /// say. A JVM that starts beside a master can stall it for longer than 200 ms, and no client repeats an asynchronous send
 /// that is refused as "broker busy". Clients wait 3 s.
 const SEND_QUEUE: [&str; 2] = ["200", "1000"];
+/// For so many milliseconds an elected master waits for a silent slave, if its file does not say. RocketMQ's 15 s and the
+/// end of the [`quorum`] would make a lost slave cost more than a lost master. An idle slave reports every 5 s.
+const SILENT_SLAVE: &str = "10000";
 
 /// What one round of the probe found of a broker that tells its configuration.
 #[derive(Debug, Clone, Copy)]
@@ -82,6 +86,8 @@ pub enum Action {
     },
     EndAlone,
     Replicate(Step),
+    /// Make an elected master wait for a fixed number of members, or for its in-sync set again.
+    FixQuorum(bool),
     SetKeys(OnlineConfig),
     /// Remember that it runs with these keys. A later difference is a person's.
     NoteKeys(Live),
@@ -99,7 +105,7 @@ impl Action {
     pub fn is_needed_for(&self, later: &Self) -> bool {
         matches!(
             (self, later),
-            (Self::Replicate(_), Self::Replicate(_) | Self::NoteAlone { .. })
+            (Self::Replicate(_), Self::Replicate(_) | Self::FixQuorum(_) | Self::NoteAlone { .. })
                 | (Self::NoteAlone { .. }, Self::Replicate(Step::WaitFor(1)))
         )
     }
@@ -160,6 +166,10 @@ fn keys(facts: &Facts<'_>, before: Option<&Live>, config: &Config) -> Option<Act
         && config.get(queue.name()).is_some_and(|value| value == SEND_QUEUE[0])
     {
         all.entry(queue).or_insert_with(|| SEND_QUEUE[1].to_owned());
+    }
+    let patience = OnlineKey::HaMaxTimeSlaveNotCatchup;
+    if facts.expected.needs_quorum() && !facts.expected.config.contains_key(patience.name()) {
+        all.insert(patience, SILENT_SLAVE.to_owned());
     }
     match due(&all, config, before) {
         Due::Nothing | Due::Drifted => Some(Action::NoteKeys(wanted.clone())),

@@ -1,7 +1,7 @@
 //! Plans how many members a sync master waits for, and whether it waits for its disk. The rules are in
 //! [`crate::health::sync_policy`] and [`crate::health::durability`].
 
-use super::{Action, Config, Facts};
+use super::{Action, Config, Facts, quorum};
 use crate::{
     cluster_file::choices::SyncPolicy,
     desired::ExpectedBroker,
@@ -57,8 +57,10 @@ impl Replication {
 
     pub fn plan(&self, facts: &Facts<'_>, config: &Config) -> Vec<Action> {
         if facts.expected.elections.is_some() {
-            // RocketMQ decides whom an elected master waits for, so its flush mode stays.
-            return Vec::new();
+            // An elected master can be alone without its agent, so its flush mode stays.
+            let sync = facts.broker.members.as_ref().and_then(|it| it.sync.as_ref()?.known());
+            let sync = sync.filter(|_| facts.expected.needs_quorum());
+            return sync.map(|sync| quorum::plan(facts.expected, sync, config)).unwrap_or_default();
         }
         let Some(mut running) = Running::of(config) else {
             // A former master has given up what only it had. Without sync, no send is promised a second copy.

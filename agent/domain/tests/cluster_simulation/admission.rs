@@ -296,6 +296,6 @@ impl World {
 
 pub fn order_rewind(store: &mut Store, fork: u64, at: Timestamp) {
     let ceilings = Offsets::new();
-    let order = Rewind { fork, at, ceilings, may_lack_groups: false, is_applied: false, is_overdue: false };
+    let order = Rewind { ceilings, ..Rewind::to(fork, at) };
     store.rewind = Some(order.after(store.rewind.take()));
 }

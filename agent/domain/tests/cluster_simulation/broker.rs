@@ -3,6 +3,7 @@
 
 use crate::{
     admission::Tries,
+    elections::Quorum,
     world::{TICK, World, index},
 };
 use rocketmq_agent_domain::{
@@ -100,10 +101,17 @@ pub struct Process {
     pub flush: Flush,
     /// `inSyncReplicas`
     pub waits_for: u32,
+    /// Whom a member waits for.
+    pub quorum: Quorum,
     pub puts: u32,
 }
 
 impl Process {
+    /// Returns whether a send waits for a slave.
+    pub fn waits(&self, has_slave: bool) -> bool {
+        if self.epoch.is_none() || self.quorum.is_fixed { self.waits_for > 1 } else { self.quorum.waits(has_slave) }
+    }
+
     pub fn has_heartbeat(&self, now: Duration) -> bool {
         self.connection.is_some_and(|(_, since)| now >= since + HEARTBEAT)
     }
@@ -239,7 +247,8 @@ impl World {
             is_read_only: !unit.file.is_empty(),
             refuses: fence::refuses(&unit.file),
             flush: Flush::Sync,
-            waits_for: 2,
+            waits_for: if is_member { 1 } else { 2 },
+            quorum: Quorum::default(),
             puts: 0,
         });
         self.note(at, format_args!("{} starts as {} of {}", launch.instance, launch.role, instance.version));

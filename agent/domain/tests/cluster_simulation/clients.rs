@@ -115,7 +115,8 @@ impl World {
         let follower = self.follower(at, group);
         let unit = self.unit_mut(at, group);
         let process = unit.process.as_mut().filter(|process| !process.refuses).ok_or("refuses it")?;
-        let (is_flushed, waits, position) = (process.flush == Flush::Sync, process.waits_for > 1, unit.store.log.len());
+        let (is_flushed, waits, position) =
+            (process.flush == Flush::Sync, process.waits(follower.is_some()), unit.store.log.len());
         process.puts += 1;
         unit.store.log.push(number);
         if is_flushed {
@@ -148,7 +149,7 @@ impl World {
         let members = members.filter(|(_, it)| it.answering().is_some() && it.store.timeline() >= cursor.timeline);
         let has_last = |log: &[usize]| cursor.offset.checked_sub(1).and_then(|at| log.get(at).copied()) == cursor.last;
         let members = members.filter(|(_, it)| it.is_master() || has_last(&it.store.log));
-        // A member gives out only what all members in sync have. The model asks only the newest master for that.
+        // Of the members that the controllers elect, the model asks only the newest master.
         let epoch = |unit: &Unit| unit.answering().and_then(|it| it.epoch);
         let members =
             members.filter(|(_, it)| epoch(it).is_none_or(|epoch| it.is_master() && self.is_newest(group, epoch)));
@@ -162,13 +163,15 @@ impl World {
             let mut cursor = self.clients.cursors.get(group).cloned().unwrap_or_default();
             let Some(at) = self.source(group, &cursor).filter(|_| !self.clients.is_consumer_paused) else { continue };
             let (unit, messages) = (&self.hosts[at].units[group], &mut self.clients.messages);
-            let (mut log, Process { pid, epoch, .. }) = (&unit.store.log[..], unit.answering().unwrap());
-            if epoch.is_some() {
+            let (mut log, Process { pid, epoch, quorum, .. }) = (&unit.store.log[..], unit.answering().unwrap());
+            if epoch.is_some() && !quorum.is_fixed {
                 log = &log[..log.iter().rposition(|number| messages[*number].is_acknowledged).map_or(0, |at| at + 1)];
             }
             log.iter().skip(cursor.offset).for_each(|number| messages[*number].is_delivered = true);
             let from = if cursor.checked.0 == *pid { cursor.checked.1 } else { 0 };
-            let is_final = unit.is_master() && unit.store.rewind.is_none();
+            let is_final = unit.is_master()
+                && unit.store.rewind.is_none()
+                && !self.elections.get(group).is_some_and(|it| epoch.is_some() && it.fork.is_some());
             let skipped = log.iter().skip(from).find(|number| is_final && messages[**number].is_owed()).copied();
             cursor.checked = (*pid, if is_final { log.len() } else { from });
             // A consumer takes up to 30 s to notice that it is beyond the end of a queue.

@@ -48,7 +48,10 @@ impl World {
             Some(ServiceFacts::Broker(facts)) if is_member => {
                 self.converge_master(at, instance, facts, &mut gate);
                 match role {
-                    Some(Role::Master) => self.rewind(at, name),
+                    Some(Role::Master) => {
+                        self.watch_master(at, instance);
+                        self.rewind(at, name);
+                    }
                     Some(Role::Slave) => {
                         self.unit_mut(at, name).store.rewind = None;
                         self.resend(at, instance);
@@ -166,6 +169,10 @@ impl World {
                 process.is_read_only = permission.as_ref().map_or(process.is_read_only, |value| value == READ_ONLY);
                 self.note(at, format_args!("{name} takes {action:?} for {fences:?}"));
                 fences.iter().for_each(|fence| self.count(&format!("fence {fence:?}")));
+            }
+            Action::FixQuorum(is_fixed) => {
+                process.quorum.is_fixed = *is_fixed;
+                self.event(at, &format!("{action:?}"));
             }
             Action::Replicate(step) => {
                 match *step {

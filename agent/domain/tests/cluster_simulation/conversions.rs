@@ -10,7 +10,7 @@ use std::time::Duration;
 
 /// Returns two hosts, two with a witness, or three. Roll-outs of elected groups are not modelled.
 pub fn cluster(seed: u64) -> World {
-    schedule::cluster_with(seed, Some("manual"))
+    schedule::cluster_with(seed, Some("manual"), if seed.is_multiple_of(5) { "5.3.3" } else { "5.5.0" })
 }
 
 pub fn play(world: &mut World, seed: u64) -> Checked {

@@ -37,6 +37,27 @@ pub struct Election {
     /// When each member was last alive, and a slave also connected.
     seen: BTreeMap<u64, Duration>,
     epoch: u64,
+    /// Where the first master began whose election no agent has seen.
+    pub fork: Option<u64>,
+}
+
+/// Whom a member waits for as master.
+#[derive(Clone, Default)]
+pub struct Quorum {
+    /// `allAckInSyncStateSet` is off.
+    pub is_fixed: bool,
+    /// The size of the controllers' set, as it last heard.
+    in_sync: usize,
+    /// How often its agent has looked at it since the group is whole.
+    looks: u32,
+}
+
+impl Quorum {
+    /// RocketMQ does without a slave whose connection has closed. Until the agent could fix the quorum, the lease guards
+    /// against that, and the model takes the lease for granted.
+    pub fn waits(&self, has_slave: bool) -> bool {
+        self.in_sync > 1 && (has_slave || self.looks < 3)
+    }
 }
 
 impl World {
@@ -107,6 +128,8 @@ impl World {
                 if let Some(master) = it.master {
                     (it.in_sync, it.epoch) = ([master].into(), it.epoch + 1);
                     it.seen.insert(master, self.now);
+                    let end = self.hosts[it.hosts[&master]].units[group].store.end();
+                    it.fork = (it.epoch > 1).then(|| it.fork.map_or(end, |fork| fork.min(end)));
                     self.event(it.hosts[&master], if it.epoch > 1 { "election" } else { "first election" });
                 }
             }
@@ -124,11 +147,27 @@ impl World {
         let process = unit.process.as_mut().unwrap();
         let is_cut = process.epoch.replace(it.epoch) != Some(it.epoch) && !unit.store.cut(shared).is_empty();
         (process.role, process.master) = if id == master { (Role::Master, None) } else { (Role::Slave, Some(leads)) };
-        process.waits_for = it.in_sync.len() as u32;
+        process.quorum.in_sync = it.in_sync.len();
+        if id != master || it.in_sync.len() < 2 {
+            process.quorum.looks = 0;
+        }
         process.registration = Some((if id == master { 0 } else { id }, process.address.clone()));
         if is_cut {
             self.event(at, "RocketMQ cuts a log");
             self.check_copies();
+        }
+    }
+
+    /// Lets the agent of an elected master order its consumers back, as `agent/src/converge/epochs.rs` does.
+    pub fn watch_master(&mut self, at: usize, instance: &Instance) {
+        let (group, clock, has_leader) = (instance.launch.instance.as_str(), self.clock(at), self.leader(at).is_some());
+        let unit = self.hosts[at].units.get_mut(group).unwrap();
+        let (process, expected) = (unit.process.as_mut().unwrap(), instance.broker.as_ref().unwrap());
+        let is_due = expected.needs_quorum() && expected.others().iter().all(|it| !it.is_drained);
+        process.quorum.looks = if is_due { process.quorum.looks + u32::from(has_leader) } else { 0 };
+        let election = self.elections.get_mut(group).filter(|it| Some(it.epoch) == process.epoch);
+        if let Some(fork) = election.and_then(|it| it.fork.take()) {
+            order_rewind(&mut unit.store, fork, clock);
         }
     }
 
@@ -152,7 +191,9 @@ impl World {
             Some(found?.1.client_address.to_string())
         };
         let in_sync = election.in_sync.iter().filter_map(address).collect();
-        let sync: Fact<SyncState> = fact(self.leader(at).map(|_| SyncState { in_sync }));
+        let master = election.master.as_ref().and_then(address);
+        let sync: Fact<SyncState> =
+            fact(self.leader(at).map(|_| SyncState { in_sync, master, ..SyncState::default() }));
         MemberFacts { others: others.collect(), sync: Some(sync) }
     }
 

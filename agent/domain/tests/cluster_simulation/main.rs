@@ -73,8 +73,17 @@ const EXPECTED: &[&str] = &[
     "sends came back by a command",
 ];
 /// The same for conversions.
-const EXPECTED_OF_CONVERSIONS: &[&str] =
-    &["conversion done", "conversion ended", "way back done", "election", "power loss", "partition", "agent dies"];
+const EXPECTED_OF_CONVERSIONS: &[&str] = &[
+    "conversion done",
+    "conversion ended",
+    "way back done",
+    "FixQuorum(true)",
+    "FixQuorum(false)",
+    "election",
+    "power loss",
+    "partition",
+    "agent dies",
+];
 
 /// Draws a cluster from a seed, and plays the seed on it.
 type Story = (fn(u64) -> World, fn(&mut World, u64) -> Checked);

@@ -59,7 +59,9 @@ fn config(expected: &ExpectedBroker, process: &Process) -> BTreeMap<String, Stri
     config.extend(online.map(|(key, value)| (key.to_owned(), value.to_owned())));
     if process.epoch.is_some() {
         config.remove("brokerRole");
-    } else if process.role == Role::Master {
+        config.insert("allAckInSyncStateSet".to_owned(), (!process.quorum.is_fixed).to_string());
+    }
+    if process.epoch.is_some() || process.role == Role::Master {
         config.insert(IN_SYNC_REPLICAS.to_owned(), process.waits_for.to_string());
     }
     config

@@ -16,11 +16,11 @@ const INSTANT: Duration = TICK.saturating_mul(3);
 
 /// Returns two hosts, two with a witness, or three.
 pub fn cluster(seed: u64) -> World {
-    cluster_with(seed, None)
+    cluster_with(seed, None, RELEASES[0])
 }
 
-/// Does the same with this value of `rollout.restart`.
-pub fn cluster_with(seed: u64, restart: Option<&str>) -> World {
+/// Does the same with this value of `rollout.restart`, and this release.
+pub fn cluster_with(seed: u64, restart: Option<&str>, release: &str) -> World {
     let mut random = fastrand::Rng::with_seed(seed);
     let restart = restart.unwrap_or(if random.u8(0..5) == 0 { "manual" } else { "auto" });
     let host = |number| format!("[[host]]\nname = \"vm{number}\"\naddress = \"10.0.0.{number}\"\n");
@@ -30,9 +30,8 @@ pub fn cluster_with(seed: u64, restart: Option<&str>) -> World {
         _ => ("three hosts", host(3)),
     };
     let text = format!(
-        "[cluster]\nmode = \"2m-2s-sync\"\n[rocketmq]\nversion = \"{}\"\n[rollout]\nrestart = \"{restart}\"\n\
+        "[cluster]\nmode = \"2m-2s-sync\"\n[rocketmq]\nversion = \"{release}\"\n[rollout]\nrestart = \"{restart}\"\n\
          [broker.config]\nsendMessageThreadPoolNums = 10\n{}{}{third}",
-        RELEASES[0],
         host(1),
         host(2)
     );

@@ -3,8 +3,11 @@
 //! from 5.1.1 on.
 
 use super::{Broker, Client, RemotingError, Request, RequestCode, endpoint::Endpoint, json};
+use futures_util::future::join_all;
+pub use rocketmq_agent_domain::admission::elected::Epoch;
+use rocketmq_agent_domain::{health::facts, language::Text};
 use serde::Deserialize;
-use std::{collections::BTreeMap, time::Duration};
+use std::{collections::BTreeMap, net::SocketAddr, time::Duration};
 
 /// A controller's address and the timeout of each call to it.
 #[derive(Debug, Clone)]
@@ -34,12 +37,16 @@ pub struct SyncState {
     pub master_broker_id: Option<u64>,
 }
 
-/// The time of one master in the log of its group.
-#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Deserialize)]
-#[serde(rename_all = "camelCase", default)]
-pub struct Epoch {
-    pub epoch: u32,
-    pub start_offset: u64,
+impl From<&SyncState> for facts::SyncState {
+    fn from(state: &SyncState) -> Self {
+        let all = || state.in_sync_replicas.iter().chain(&state.not_in_sync_replicas);
+        let address = |it: &Replica| it.broker_address.clone();
+        Self {
+            in_sync: state.in_sync_replicas.iter().map(address).collect(),
+            master: all().find(|it| Some(it.broker_id) == state.master_broker_id).map(address),
+            alive: all().filter(|it| it.alive).map(address).collect(),
+        }
+    }
 }
 
 #[derive(Default, Deserialize)]
@@ -47,15 +54,17 @@ pub struct Epoch {
 struct Epochs {
     #[serde(deserialize_with = "json::or_default")]
     epoch_list: Vec<Epoch>,
+    broker_id: Option<i64>,
 }
 
 impl Broker {
-    /// Returns the epochs of a member, oldest first (code 1007).
+    /// Returns the epochs of a member, oldest first, and whether it is the master (code 1007).
     ///
     /// # Errors
     /// Those of [`Client::call`], and [`RemotingError::Malformed`] for an unexpected body.
-    pub async fn epochs(&self) -> Result<Vec<Epoch>, RemotingError> {
-        Ok(self.endpoint.read::<Epochs>(Request::new(RequestCode::GetBrokerEpochCache)).await?.epoch_list)
+    pub async fn epochs(&self) -> Result<(Vec<Epoch>, bool), RemotingError> {
+        let said: Epochs = self.endpoint.read(Request::new(RequestCode::GetBrokerEpochCache)).await?;
+        Ok((said.epoch_list, said.broker_id == Some(0)))
     }
 }
 
@@ -83,6 +92,17 @@ impl Controller {
     /// Creates a handle for the controller at `host:port`. Each call ends within `timeout`.
     pub fn new(client: &Client, address: impl Into<String>, timeout: Duration) -> Self {
         Self { endpoint: Endpoint { client: client.clone(), address: address.into(), timeout } }
+    }
+
+    /// Returns the one of these controllers that says that it leads.
+    ///
+    /// # Errors
+    /// None does.
+    pub async fn leader(client: &Client, addresses: &[SocketAddr], timeout: Duration) -> Result<Self, Text> {
+        let all: Vec<_> = addresses.iter().map(|it| Self::new(client, it.to_string(), timeout)).collect();
+        let said = join_all(all.iter().map(Self::metadata)).await;
+        let leader = all.into_iter().zip(said).find_map(|(it, said)| said.ok()?.is_leader.then_some(it));
+        leader.ok_or_else(|| text!("no controller leads", "没有 controller 是 leader"))
     }
 
     /// Returns which controller is the leader (code 1005).

@@ -44,7 +44,10 @@ pub fn live_key(version: Version, name: &str) -> Option<OnlineKey> {
         | OnlineKey::StartAcceptSendRequestTimeStamp
         | OnlineKey::InSyncReplicas
         | OnlineKey::TotalReplicas
+        | OnlineKey::AllAckInSyncStateSet
         | OnlineKey::MinInSyncReplicas => false,
+        // In a file it is part of the fingerprints that running brokers have.
+        OnlineKey::HaMaxTimeSlaveNotCatchup => false,
     };
     is_live.then_some(key)
 }
@@ -74,6 +77,8 @@ fn default_of(key: OnlineKey) -> Option<&'static str> {
         | OnlineKey::StartAcceptSendRequestTimeStamp
         | OnlineKey::InSyncReplicas
         | OnlineKey::TotalReplicas
+        | OnlineKey::AllAckInSyncStateSet
+        | OnlineKey::HaMaxTimeSlaveNotCatchup
         | OnlineKey::MinInSyncReplicas => return None,
     })
 }

@@ -69,10 +69,14 @@ pub enum OnlineKey {
     NamesrvAddr,
     /// Whether sends wait for the disk. Only a broker that [`super::flush::is_switchable`] may get it.
     FlushDiskType,
+    /// 5.x: whether an elected master waits for its in-sync set, or for `inSyncReplicas` members.
+    AllAckInSyncStateSet,
+    /// 5.x: milliseconds after which an elected master asks the controllers to do without a slave that is behind.
+    HaMaxTimeSlaveNotCatchup,
 }
 
 impl OnlineKey {
-    pub const ALL: [Self; 24] = [
+    pub const ALL: [Self; 26] = [
         Self::FileReservedTime,
         Self::DeleteWhen,
         Self::DiskMaxUsedSpaceRatio,
@@ -97,6 +101,8 @@ impl OnlineKey {
         Self::StartAcceptSendRequestTimeStamp,
         Self::NamesrvAddr,
         Self::FlushDiskType,
+        Self::AllAckInSyncStateSet,
+        Self::HaMaxTimeSlaveNotCatchup,
     ];
 
     /// The key in broker.conf.
@@ -126,6 +132,8 @@ impl OnlineKey {
             Self::StartAcceptSendRequestTimeStamp => "startAcceptSendRequestTimeStamp",
             Self::NamesrvAddr => "namesrvAddr",
             Self::FlushDiskType => "flushDiskType",
+            Self::AllAckInSyncStateSet => "allAckInSyncStateSet",
+            Self::HaMaxTimeSlaveNotCatchup => "haMaxTimeSlaveNotCatchup",
         }
     }
 
@@ -151,7 +159,9 @@ impl OnlineKey {
             Self::StartAcceptSendRequestTimeStamp => {
                 (["0", FENCED].contains(&value).then(|| value.to_owned()), "0, or what the agent holds sends back with")
             }
-            Self::AutoCreateSubscriptionGroup | Self::SlaveReadEnable | Self::TraceOn => (flag(), "true or false"),
+            Self::AutoCreateSubscriptionGroup | Self::SlaveReadEnable | Self::TraceOn | Self::AllAckInSyncStateSet => {
+                (flag(), "true or false")
+            }
             Self::FlushDiskType => {
                 (matches!(value, "SYNC_FLUSH" | "ASYNC_FLUSH").then(|| value.to_owned()), "SYNC_FLUSH or ASYNC_FLUSH")
             }
@@ -173,6 +183,7 @@ impl OnlineKey {
             | Self::TotalReplicas
             | Self::MinInSyncReplicas
             | Self::HaMaxGapNotInSync
+            | Self::HaMaxTimeSlaveNotCatchup
             | Self::HaSlaveFallbehindMax => (int(), "1 to 2147483647"),
         };
         normal.ok_or(rule)
