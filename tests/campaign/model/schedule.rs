@@ -29,6 +29,8 @@ pub enum Action {
     CutFile,
     /// The operator reads `explain` while faults last, and types what it says.
     Attend,
+    /// The episode's time stands still until a conversion has reached the stage that the target names.
+    Until,
     Switchover,
     Rebalance,
     Drain,

@@ -44,6 +44,8 @@ pub struct Run<'l> {
     groups: Vec<&'static str>,
     operator: Operator,
     terminals: Vec<Terminal>,
+    /// The command of the last operation.
+    opening: Option<Errand>,
 }
 
 impl<'l> Run<'l> {
@@ -56,7 +58,17 @@ impl<'l> Run<'l> {
         lab.vms.iter().for_each(|vm| recorder.watch(vm.name, vm.address));
         let faults = Faults { units, random: fastrand::Rng::with_seed(seed), steps: Vec::new() };
         let (proxied, operator) = (ProxiedClients::start(lab), Operator::default());
-        Self { lab, recorder, clients, proxied, faults, groups: groups.to_vec(), operator, terminals: Vec::new() }
+        Self {
+            lab,
+            recorder,
+            clients,
+            proxied,
+            faults,
+            groups: groups.to_vec(),
+            operator,
+            terminals: Vec::new(),
+            opening: None,
+        }
     }
 
     fn is_by_hand(&self) -> bool {
@@ -68,7 +80,7 @@ impl<'l> Run<'l> {
         self.recorder.note("EPISODE");
         self.operator = Operator::default();
         let moments = steps.iter().enumerate().flat_map(|(at, it)| [(it.at, false, at), (it.at + it.lasts, true, at)]);
-        let (began, mut effective) = (Instant::now(), BTreeSet::new());
+        let (mut began, mut effective) = (Instant::now(), BTreeSet::new());
         for (second, is_end, number) in moments.collect::<BTreeSet<_>>() {
             while began.elapsed().as_secs() < second {
                 let attends = |it: &&Step| it.action == Action::Attend && began.elapsed().as_secs() >= it.at;
@@ -78,7 +90,9 @@ impl<'l> Run<'l> {
                 self.tick();
             }
             let step = &steps[number];
-            if !is_end && self.begin(number, step) {
+            if !is_end && step.action == Action::Until {
+                began += self.until_stage(step);
+            } else if !is_end && self.begin(number, step) {
                 effective.insert(number);
             } else if is_end && effective.contains(&number) {
                 self.recorder.note(&format!("END {}", step.words()));
@@ -97,6 +111,25 @@ impl<'l> Run<'l> {
         outcome.is_ok()
     }
 
+    /// Returns how long it has waited. A conversion gives up when a host is silent, and the operator then types it again.
+    fn until_stage(&mut self, step: &Step) -> Duration {
+        let (began, mut seen) = (Instant::now(), Instant::now());
+        while errands::stage(self.lab.host(&step.host)) != step.target {
+            assert!(began.elapsed() < RECOVERY, "{}: {}", step.words(), look(self.lab.host(&step.host), "status"));
+            let report = self.recorder.report(&step.host);
+            if !self.terminals.is_empty()
+                || items(&report["hosts"]).any(|it| items(&it["report"]["operations"]).count() > 0)
+            {
+                seen = Instant::now();
+            } else if let Some(errand) = self.opening.clone().filter(|_| seen.elapsed() > STALE) {
+                self.type_on(errand, 20);
+            }
+            self.tick();
+        }
+        println!("  {} ({} s)", step.words(), began.elapsed().as_secs());
+        began.elapsed()
+    }
+
     fn begin(&mut self, number: usize, step: &Step) -> bool {
         let at = Recorder::now();
         if matches!(step.action, Action::AddHost | Action::Replace) && self.lab.vms.len() == 2 {
@@ -109,6 +142,7 @@ impl<'l> Run<'l> {
             fault if fault.is_fault() => self.faults.begin(self.lab, number, step),
             _ => {
                 let errand = errands::opening(self.lab, &self.recorder, step);
+                self.opening = Some(errand.clone());
                 self.type_on(errand, step.lasts)
             }
         };

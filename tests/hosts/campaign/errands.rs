@@ -68,6 +68,18 @@ pub fn opening(lab: &mut Lab, recorder: &Recorder, step: &Step) -> Errand {
     (host, command)
 }
 
+/// Returns how far a conversion is on a host: `none`, `begun`, or the stage of the group that has its turn.
+pub fn stage(vm: &Vm) -> String {
+    let applied: serde_json::Value =
+        serde_json::from_str(&vm.read(&format!("{STATE}/applied.json"))).unwrap_or_default();
+    let conversion = &applied["placement"]["conversion"];
+    match &conversion["turn"][1] {
+        serde_json::Value::String(stage) => stage.clone(),
+        serde_json::Value::Object(stage) => stage.keys().cloned().collect(),
+        _ => if conversion.is_null() { "none" } else { "begun" }.to_owned(),
+    }
+}
+
 fn rebuild(host: &str) -> String {
     format!("host rebuild {host} --yes --accept-loss")
 }
