@@ -39,7 +39,7 @@ pub(super) async fn review(jvm: &Jvm, goal: &Goal, instance: &Instance) -> anyho
 
 async fn is_elected(jvm: &Jvm, goal: &Goal, instance: &Instance) -> bool {
     let Some(expected) = &instance.broker else { return false };
-    let (_, state) = lease::ask(jvm, &goal.desired.controllers, expected).await;
+    let (_, state) = lease::ask(jvm, goal, instance, expected).await;
     state.and_then(|it| it.master) == Some(expected.client_address.to_string())
 }
 

@@ -1,14 +1,14 @@
 //! Watches the slaves of an elected master, and asks the controllers when one is gone. A round of the probe takes too long
 //! for that while hosts are silent. The loop ends a master whose lease runs out: `rocketmq_agent_domain::health::lease`.
 
-use super::Jvm;
+use super::{Goal, Jvm};
 use crate::{
     rocketmq::remoting::Controller,
     supervise::sockets::{Socket, Sockets},
 };
-use futures_util::future::join_all;
+use futures_util::{StreamExt, stream::FuturesUnordered};
 use rocketmq_agent_domain::{
-    desired::ExpectedBroker,
+    desired::{ExpectedBroker, Instance},
     health::{
         facts::SyncState,
         lease::{Lease, Standing},
@@ -16,10 +16,7 @@ use rocketmq_agent_domain::{
     runtime::quorum,
     vocabulary::Role,
 };
-use std::{
-    net::SocketAddr,
-    time::{Duration, Instant},
-};
+use std::time::{Duration, Instant};
 use tokio::{sync::watch, time::sleep};
 
 const EVERY: Duration = Duration::from_millis(500);
@@ -47,7 +44,7 @@ pub(super) async fn run(mut jvm: Jvm, news: watch::Sender<Option<SyncState>>) {
             }
             let asks = slaves.is_empty() && lease.is_held() || is_fixed && slaves.len() < all;
             let (standing, state) = match asks {
-                true => ask(&jvm, &goal.desired.controllers, expected).await,
+                true => ask(&jvm, &goal, instance, expected).await,
                 false => (Standing::Settled, None),
             };
             tell(state);
@@ -65,18 +62,27 @@ pub(super) async fn run(mut jvm: Jvm, news: watch::Sender<Option<SyncState>>) {
 /// Returns the standing that a member has without a slave, and its group's state. All controllers but their leader refuse.
 pub(super) async fn ask(
     jvm: &Jvm,
-    controllers: &[SocketAddr],
+    goal: &Goal,
+    instance: &Instance,
     expected: &ExpectedBroker,
 ) -> (Standing, Option<SyncState>) {
     let group = [expected.group.as_str()];
-    let all: Vec<_> = controllers.iter().map(|it| Controller::new(&jvm.client, it.to_string(), TIMEOUT)).collect();
-    let said = join_all(all.iter().map(|it| it.sync_states(&group))).await;
-    // A leader that is cut off too still answers for some seconds.
-    let silent = said.iter().filter(|it| it.as_ref().is_err_and(|error| error.response_code().is_none()));
-    if silent.count() * 2 >= all.len() {
+    let all: Vec<_> =
+        goal.desired.controllers.iter().map(|it| Controller::new(&jvm.client, it.to_string(), TIMEOUT)).collect();
+    let mut asked: FuturesUnordered<_> = all.iter().map(|it| it.sync_states(&group)).collect();
+    let (mut answers, mut state) = (0, None);
+    // A leader that is cut off too still answers for some seconds, so a majority must.
+    while (state.is_none() || answers * 2 <= all.len())
+        && let Some(said) = asked.next().await
+    {
+        answers += usize::from(said.as_ref().err().is_none_or(|error| error.response_code().is_some()));
+        state = state.or(said.ok().and_then(|states| states.get(group[0]).map(SyncState::from)));
+    }
+    if answers * 2 <= all.len() {
         return (Standing::CutOff, None);
     }
-    let state = said.iter().flatten().find_map(|states| states.get(group[0])).map(SyncState::from);
-    let own = expected.client_address.to_string();
-    (state.as_ref().map_or(Standing::Replaceable, |state| Standing::of(&own, state)), state)
+    drop(asked);
+    let Some(state) = state else { return (Standing::Replaceable, None) };
+    let has_yielded = jvm.broker(instance, TIMEOUT).epochs().await.is_ok_and(|(_, is_master)| !is_master);
+    (Standing::of(&expected.client_address.to_string(), &state, has_yielded), Some(state))
 }

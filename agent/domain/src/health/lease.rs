@@ -2,7 +2,7 @@
 //!
 //! A master drops a slave from its in-sync set as soon as their connection closes, without the controllers' consent (5.5.0
 //! `AutoSwitchHAService.removeConnection`). Unless its quorum is fixed, it then acknowledges alone, and cuts those
-//! messages off when it learns of the election. A silent connection closes after 20 s.
+//! messages off when it learns of the election.
 
 use super::facts::SyncState;
 use std::time::Duration;
@@ -21,15 +21,16 @@ pub enum Standing {
     Settled,
     /// The controllers take it for dead, and have elected another member.
     Deposed,
-    /// Most controllers are silent.
+    /// Most controllers are silent, or it has not heard that they have elected another member.
     CutOff,
 }
 
 impl Standing {
-    /// Returns the standing of the member with this address, which has no slave.
-    pub fn of(own: &str, group: &SyncState) -> Self {
+    /// Returns the standing of the member with this address, which has no slave. `has_yielded`: it says that it is a slave.
+    pub fn of(own: &str, group: &SyncState, has_yielded: bool) -> Self {
         match group.master.as_ref().is_some_and(|master| master != own) {
-            true if group.alive.contains(own) => Self::Settled,
+            true if group.alive.contains(own) && has_yielded => Self::Settled,
+            true if group.alive.contains(own) => Self::CutOff,
             true => Self::Deposed,
             false if group.in_sync.iter().all(|it| it == own) => Self::Settled,
             false => Self::Replaceable,
@@ -81,13 +82,15 @@ mod tests {
     }
 
     #[test]
-    fn only_a_member_that_the_controllers_take_for_dead_is_deposed() {
+    fn a_member_is_settled_when_it_has_yielded_or_is_alone_in_the_set() {
         let all = |names: &str| names.chars().map(String::from).collect();
-        let of = |master: &str, in_sync, alive| {
-            Standing::of("a", &SyncState { master: Some(master.to_owned()), in_sync: all(in_sync), alive: all(alive) })
+        let of = |master: &str, in_sync, alive, has_yielded| {
+            let group = SyncState { master: Some(master.to_owned()), in_sync: all(in_sync), alive: all(alive) };
+            Standing::of("a", &group, has_yielded)
         };
-        assert_eq!([of("b", "b", "b"), of("b", "b", "ab")], [Deposed, Settled]);
-        assert_eq!([of("a", "ab", "a"), of("a", "a", "a")], [Replaceable, Settled]);
+        assert_eq!([of("b", "b", "b", false), of("b", "b", "ab", false)], [Deposed, CutOff]);
+        assert_eq!([of("b", "b", "ab", true), of("a", "a", "a", false)], [Settled; 2]);
+        assert_eq!(of("a", "ab", "a", false), Replaceable);
     }
 
     #[test]

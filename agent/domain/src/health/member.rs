@@ -32,12 +32,22 @@ pub(super) fn judge_member(
             report.role = Role::Master;
             judge_master(expected, elections, members, runtime, report, findings);
         }
+        // A master that was paused registers again before it hears of its successor, which must not pass for its slave.
+        Some(master) if let Some(other) = elected(members).filter(|it| **it != master.to_string()) => {
+            let values: [(&str, &dyn Display); 3] = [("group", &expected.group), ("master", &master), ("other", other)];
+            findings.reasons.push(finding::MASTER_NOT_ELECTED.with(&values));
+        }
         Some(master) => {
             report.role = Role::Slave;
             judge_slave(expected, members, master, runtime, report, findings);
         }
         None => {}
     }
+}
+
+/// Returns the master that the controllers name.
+fn elected(members: &MemberFacts) -> Option<&String> {
+    members.sync.as_ref()?.known()?.master.as_ref()
 }
 
 /// Judges its own entry in every NameServer, and returns the master that they agree on.
@@ -150,6 +160,13 @@ fn judge_slave(
     };
     // This member was asked first, so it can be ahead only if its master lacks something.
     if runtime.max_offset > other.max_offset {
+        // That finding ends the member, so the NameServers' word is not enough.
+        if members.sync.is_some() && elected(members).is_none() {
+            return findings.reasons.push(
+                finding::SYNC_UNKNOWN
+                    .with(&[("why", &text!("the controllers name no master", "controller 没有指出主节点"))]),
+            );
+        }
         let ahead = Size(runtime.max_offset - other.max_offset);
         findings.reasons.push(finding::MEMBER_AHEAD.with(&[("ahead", &ahead)]));
         return;
@@ -202,7 +219,11 @@ pub(crate) mod tests {
             let facts = PartnerFacts { min_offset: Some(0), max_offset: 1000 };
             (address(host).parse().unwrap(), Fact::Known(facts))
         });
-        let sync = SyncState { in_sync: (1..=3).map(address).collect(), ..SyncState::default() };
+        let sync = SyncState {
+            in_sync: (1..=3).map(address).collect(),
+            master: Some(address(master)),
+            ..SyncState::default()
+        };
         let mut facts = BrokerFacts {
             unauthorized: None,
             missing_topics: Default::default(),
@@ -267,6 +288,19 @@ pub(crate) mod tests {
             report.reasons[0].what,
             "broker-a has no master at NameServer 10.0.0.1:9876, so clients cannot send to it"
         );
+    }
+
+    #[test]
+    fn the_elected_master_is_no_slave_of_one_that_has_taken_its_route() {
+        let reasons = [Some(address(1)), None].map(|master| {
+            let report = judged("controller", 2, |facts| {
+                facts.runtime = Fact::Known(Runtime { max_offset: 2000, ..Runtime::default() });
+                let sync = SyncState { in_sync: [address(1)].into(), master, ..SyncState::default() };
+                facts.members.as_mut().unwrap().sync = Some(Fact::Known(sync));
+            });
+            ids(&report.reasons).concat()
+        });
+        assert_eq!(reasons, ["masters-differ", "sync-unknown"]);
     }
 
     #[test]

@@ -32,9 +32,9 @@ pub type Config = BTreeMap<String, String>;
 /// say. A JVM that starts beside a master can stall it for longer than 200 ms, and no client repeats an asynchronous send
 /// that is refused as "broker busy". Clients wait 3 s.
 const SEND_QUEUE: [&str; 2] = ["200", "1000"];
-/// For so many milliseconds an elected master waits for a silent slave, if its file does not say. RocketMQ's 15 s and the
+/// For so many milliseconds an elected master waits for a silent slave, if its file does not say. RocketMQ's 20 s and the
 /// end of the [`quorum`] would make a lost slave cost more than a lost master. An idle slave reports every 5 s.
-const SILENT_SLAVE: &str = "10000";
+const SILENT_SLAVE: &str = "12000";
 
 /// What one round of the probe found of a broker that tells its configuration.
 #[derive(Debug, Clone, Copy)]
@@ -167,7 +167,7 @@ fn keys(facts: &Facts<'_>, before: Option<&Live>, config: &Config) -> Option<Act
     {
         all.entry(queue).or_insert_with(|| SEND_QUEUE[1].to_owned());
     }
-    let patience = OnlineKey::HaMaxTimeSlaveNotCatchup;
+    let patience = OnlineKey::HaHousekeepingInterval;
     if facts.expected.needs_quorum() && !facts.expected.config.contains_key(patience.name()) {
         all.insert(patience, SILENT_SLAVE.to_owned());
     }

@@ -25,6 +25,11 @@ findings! {
         "‹a {controller} elects a member that is in sync; check that those members run›‹a majority of its {members} must run to elect one›"
         => "NameServer {namesrv} 里 {group} 没有主节点：没有谁能向它发送",
         "‹{controller} 会从同步的成员中选出一个；查看它们是否在运行›‹多数 {members} 在运行才能选出一个›";
+    MASTER_NOT_ELECTED: "masters-differ",
+        "the NameServers name {master} as the master of {group}, but the controllers have elected {other}",
+        "wait: the new master registers every 30 s"
+        => "NameServer 说 {group} 的主节点是 {master}，但 controller 选出的是 {other}",
+        "请等待：新的主节点每 30 秒注册一次";
     MASTERS_DIFFER: "masters-differ",
         "the NameServers name different masters of {group}: {master} and {other}",
         "wait: after an election this passes within seconds"

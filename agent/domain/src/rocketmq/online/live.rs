@@ -47,7 +47,7 @@ pub fn live_key(version: Version, name: &str) -> Option<OnlineKey> {
         | OnlineKey::AllAckInSyncStateSet
         | OnlineKey::MinInSyncReplicas => false,
         // In a file it is part of the fingerprints that running brokers have.
-        OnlineKey::HaMaxTimeSlaveNotCatchup => false,
+        OnlineKey::HaHousekeepingInterval => false,
     };
     is_live.then_some(key)
 }
@@ -78,7 +78,7 @@ fn default_of(key: OnlineKey) -> Option<&'static str> {
         | OnlineKey::InSyncReplicas
         | OnlineKey::TotalReplicas
         | OnlineKey::AllAckInSyncStateSet
-        | OnlineKey::HaMaxTimeSlaveNotCatchup
+        | OnlineKey::HaHousekeepingInterval
         | OnlineKey::MinInSyncReplicas => return None,
     })
 }

@@ -71,8 +71,8 @@ pub enum OnlineKey {
     FlushDiskType,
     /// 5.x: whether an elected master waits for its in-sync set, or for `inSyncReplicas` members.
     AllAckInSyncStateSet,
-    /// 5.x: milliseconds after which an elected master asks the controllers to do without a slave that is behind.
-    HaMaxTimeSlaveNotCatchup,
+    /// Milliseconds after which a silent replication connection is closed.
+    HaHousekeepingInterval,
 }
 
 impl OnlineKey {
@@ -102,7 +102,7 @@ impl OnlineKey {
         Self::NamesrvAddr,
         Self::FlushDiskType,
         Self::AllAckInSyncStateSet,
-        Self::HaMaxTimeSlaveNotCatchup,
+        Self::HaHousekeepingInterval,
     ];
 
     /// The key in broker.conf.
@@ -133,7 +133,7 @@ impl OnlineKey {
             Self::NamesrvAddr => "namesrvAddr",
             Self::FlushDiskType => "flushDiskType",
             Self::AllAckInSyncStateSet => "allAckInSyncStateSet",
-            Self::HaMaxTimeSlaveNotCatchup => "haMaxTimeSlaveNotCatchup",
+            Self::HaHousekeepingInterval => "haHousekeepingInterval",
         }
     }
 
@@ -183,7 +183,7 @@ impl OnlineKey {
             | Self::TotalReplicas
             | Self::MinInSyncReplicas
             | Self::HaMaxGapNotInSync
-            | Self::HaMaxTimeSlaveNotCatchup
+            | Self::HaHousekeepingInterval
             | Self::HaSlaveFallbehindMax => (int(), "1 to 2147483647"),
         };
         normal.ok_or(rule)
