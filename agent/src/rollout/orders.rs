@@ -99,7 +99,7 @@ impl Order {
 /// An order that skips the gate.
 struct AtOnce {
     order: Order,
-    /// The process when the order came; `None` if there was none.
+    /// The process when the order came, or the present one for a stop; `None` if there was none.
     pid: Option<u32>,
     /// How many reports were published since. After two, the loop has seen the order.
     reports: u8,
@@ -212,6 +212,10 @@ impl Orders {
             }
             let name = &it.order.wanted.instance;
             let Some(seen) = own.instances.iter().find(|seen| seen.instance == *name) else { return false };
+            if it.order.wanted.verb == ByHand::Stop {
+                // systemd may have started a process since, as it does at a boot.
+                it.pid = seen.pid;
+            }
             let is_over = match it.order.wanted.verb {
                 ByHand::Stop => seen.is_held(),
                 // Do not wait for it to be ready: a failed partner may be why the gate was skipped.

@@ -72,3 +72,36 @@ fn the_record_of_an_earlier_agent_is_read_as_one_without_a_note() {
     assert_eq!(read(&dir.path().join(RECORD)), Some(Record { is_noted: false, ..record(Phase::Draining) }));
     assert_eq!(recorded_holds(dir.path(), &[]).len(), 1);
 }
+
+/// Gives an order at once to the first instance of a host.
+fn give(orders: &mut Orders, verb: ByHand, own: &HostReport) -> mpsc::UnboundedReceiver<Progress> {
+    let wanted = Wanted { instance: own.instances[0].instance.clone(), verb, now: true, wait: false, to: None };
+    let (progress, told) = mpsc::unbounded_channel();
+    orders.begin(Order { wanted, progress }, own);
+    told
+}
+
+fn host_with(pid: Option<u32>) -> HostReport {
+    let cluster: serde_json::Value =
+        serde_json::from_str(include_str!("../../../tests/fixtures/incidents/healthy.json")).unwrap();
+    let mut own: HostReport = serde_json::from_value(cluster["hosts"][0]["report"].clone()).unwrap();
+    own.instances[0].pid = pid;
+    own
+}
+
+#[test]
+fn a_stop_reaches_a_process_that_started_after_the_order() {
+    let (mut orders, mut turns) = (Orders::default(), Turns::default());
+    let _told = give(&mut orders, ByHand::Stop, &host_with(None));
+    orders.look_at(&host_with(Some(8)));
+    orders.add_to(&mut turns);
+    assert_eq!(Vec::from_iter(turns.stop.into_values()), [Stop { pid: Some(8), stays: true }]);
+}
+
+#[test]
+fn an_order_that_another_replaces_is_told_so() {
+    let (mut orders, own) = (Orders::default(), host_with(None));
+    let mut told = give(&mut orders, ByHand::Start, &own);
+    give(&mut orders, ByHand::Stop, &own);
+    assert!(matches!(told.try_recv(), Ok(Progress::Refused(cause)) if cause.id == "busy"));
+}
