@@ -29,8 +29,9 @@ use std::{
     net::{IpAddr, SocketAddr},
     path::{Path, PathBuf},
     process::ExitCode,
-    time::Duration,
+    time::{Duration, Instant},
 };
+use tokio::time::sleep;
 
 const NAMESRV_PORT: u16 = 9876;
 const TIMEOUT: Duration = Duration::from_secs(5);
@@ -245,11 +246,14 @@ async fn ask(client: &Client, name: &str, id: u64, address: &str) -> anyhow::Res
     })?;
     let address = socket(&address.parse()?)?;
     let broker = Broker::new(client, address.to_string(), TIMEOUT);
-    let release = broker
-        .runtime_info()
-        .await?
-        .release()
-        .context(text!("it does not report its release", "它没有说明自己的版本"))?;
+    let began = Instant::now();
+    let runtime = loop {
+        match broker.runtime_info().await {
+            Err(RemotingError::NotSampledYet { .. }) if began.elapsed() < TIMEOUT => sleep(TIMEOUT / 20).await,
+            answer => break answer?,
+        }
+    };
+    let release = runtime.release().context(text!("it does not report its release", "它没有说明自己的版本"))?;
     let number = |number: u32| u16::try_from(number).unwrap_or(u16::MAX);
     let version = Version::new(number(release.0), number(release.1), number(release.2));
     Ok((version, Running { group, id, address, config: broker.config().await?, tables: Tables::default() }))
@@ -259,6 +263,25 @@ async fn ask(client: &Client, name: &str, id: u64, address: &str) -> anyhow::Res
 #[allow(clippy::unwrap_used)]
 mod tests {
     use super::*;
+    use crate::rocketmq::remoting::scripted_peer::{ScriptedPeer, answer_to};
+    use std::sync::atomic::{AtomicUsize, Ordering};
+
+    #[tokio::test]
+    async fn a_broker_in_its_first_second_is_asked_again() {
+        let asked = AtomicUsize::new(0);
+        let peer = ScriptedPeer::answering(move |request| {
+            let mut answer = answer_to(request);
+            match asked.fetch_add(1, Ordering::Relaxed) {
+                0 => (answer.code, answer.remark) = (1, Some("java.util.NoSuchElementException".into())),
+                1 => answer.body = r#"{"table":{"brokerVersionDesc":"V5_5_0"}}"#.into(),
+                _ => answer.body = "brokerId=0".into(),
+            }
+            Some(answer)
+        })
+        .await;
+        let (version, _) = ask(&Client::new(TIMEOUT), "broker-a", 0, &peer.address).await.unwrap();
+        assert_eq!(version, Version::new(5, 5, 0));
+    }
 
     #[test]
     fn namesrvs_by_name_are_resolved_or_named_and_localhost_is_the_brokers_host() {

@@ -16,6 +16,11 @@ pub fn is_fixed(config: &Config) -> bool {
     config.get(OnlineKey::AllAckInSyncStateSet.name()).is_some_and(|value| value == "false")
 }
 
+/// Returns whether a member of a whole group waits for all its members, in either way.
+pub fn waits_for_all(config: &Config, members: usize) -> bool {
+    !is_fixed(config) || config.get(IN_SYNC_REPLICAS) == Some(&members.to_string())
+}
+
 /// `sync` is what the controllers say of the group.
 pub(super) fn plan(expected: &ExpectedBroker, sync: &SyncState, config: &Config) -> Vec<Action> {
     let (own, others) = (expected.client_address.to_string(), expected.others());
@@ -23,7 +28,9 @@ pub(super) fn plan(expected: &ExpectedBroker, sync: &SyncState, config: &Config)
     let Some(master) = sync.master.as_ref().filter(|_| sync.in_sync.contains(&own)) else { return Vec::new() };
     // A drained host may go at any moment, and no send may fail then.
     let is_whole = others.iter().all(|it| !it.is_drained && sync.in_sync.contains(&it.client_address.to_string()));
-    let (is_due, all) = (*master == own && is_whole, others.len() as u32 + 1);
+    // After a rollback, the process is of a newer release than the file.
+    let is_needed = expected.needs_quorum() || is_fixed(config);
+    let (is_due, all) = (is_needed && *master == own && is_whole, others.len() as u32 + 1);
     // The broker ignores the number until it is fixed, so the number goes first.
     let number = (is_due && config.get(IN_SYNC_REPLICAS) != Some(&all.to_string())).then_some(Step::WaitFor(all));
     let switch = (is_due != is_fixed(config)).then_some(Action::FixQuorum(is_due));
@@ -40,6 +47,10 @@ mod tests {
     fn planned(is_fixed: bool, master: Option<u8>, in_sync: &[u8], is_drained: bool) -> Vec<Action> {
         let mut expected = instance("controller").broker.unwrap();
         expected.elections.as_mut().unwrap().others[0].is_drained = is_drained;
+        planned_for(&expected, is_fixed, master, in_sync)
+    }
+
+    fn planned_for(expected: &ExpectedBroker, is_fixed: bool, master: Option<u8>, in_sync: &[u8]) -> Vec<Action> {
         let mut config = expected.config.clone();
         if is_fixed {
             config.extend(
@@ -47,7 +58,7 @@ mod tests {
             );
         }
         let in_sync = in_sync.iter().copied().map(address).collect();
-        plan(&expected, &SyncState { in_sync, master: master.map(address), ..SyncState::default() }, &config)
+        plan(expected, &SyncState { in_sync, master: master.map(address), ..SyncState::default() }, &config)
     }
 
     #[test]
@@ -63,6 +74,15 @@ mod tests {
         for (master, in_sync, is_drained) in [(1, &[1, 2][..], false), (1, &[1, 2, 3], true), (2, &[1, 2, 3], false)] {
             assert_eq!(planned(true, Some(master), in_sync, is_drained), [Action::FixQuorum(false)]);
         }
+    }
+
+    #[test]
+    fn after_a_rollback_a_quorum_lasts_until_a_slave_is_dropped() {
+        let mut expected = instance("controller").broker.unwrap();
+        expected.elections.as_mut().unwrap().needs_quorum = false;
+        assert_eq!(planned_for(&expected, true, Some(1), &[1, 2, 3]), []);
+        assert_eq!(planned_for(&expected, true, Some(1), &[1, 2]), [Action::FixQuorum(false)]);
+        assert_eq!(planned_for(&expected, false, Some(1), &[1, 2, 3]), []);
     }
 
     #[test]

@@ -13,8 +13,11 @@ use crate::{
     rocketmq::{
         acl::{self, holds_secret},
         catalogue::{self, File, Standing},
-        flush, properties,
+        flush,
+        online::OnlineKey,
+        properties,
     },
+    runtime::quorum,
     topology::{self, Host, Topology},
     vocabulary::{Role, Size, blanked},
 };
@@ -39,7 +42,7 @@ pub(super) fn differences(found: &Found, text: &str) -> Vec<Text> {
             (Some(host), Some(seat)) => {
                 all.extend(of_broker(broker, host, seat, &topology));
                 let rendered = rendered(&topology, &placement, seat).unwrap_or_default();
-                for key in of_keys(broker, &rendered, &topology) {
+                for key in of_keys(broker, &rendered, &topology, placement.members(&broker.group).count()) {
                     keys.entry(key).or_default().push(Text::of(broker));
                 }
                 all.extend(of_tables(broker, &topology));
@@ -91,12 +94,14 @@ const TOLD_APART: [&str; 10] = [
 ];
 
 /// Compares every key that a broker reports with what it would run with.
-fn of_keys(broker: &Running, rendered: &Config, topology: &Topology) -> Vec<Text> {
+fn of_keys(broker: &Running, rendered: &Config, topology: &Topology, members: usize) -> Vec<Text> {
     let version = topology.version_of(&broker.group);
+    let waits_for_all = topology.mode.has_controllers() && quorum::waits_for_all(&broker.config, members);
     let differs = |(key, is): (&String, &String)| {
         let is = is.trim();
-        // The agent switches a flush mode that nobody chose.
-        let is_managed = key == flush::KEY && flush::is_switchable(rendered);
+        // The agent switches a flush mode that nobody chose, and the way in which an elected master waits for all.
+        let is_managed =
+            key == flush::KEY && flush::is_switchable(rendered) || waits_for_all && OnlineKey::is_of_quorum(key);
         let is_of_acl = topology.acl.is_some() && acl::derived_key(key).is_some();
         let follows_port = key == "haListenPort" && is == (u32::from(broker.address.port()) + 1).to_string();
         let is_elected = broker.role() == Role::Member && ["brokerId", "brokerRole"].contains(&key.as_str());

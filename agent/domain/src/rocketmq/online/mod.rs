@@ -76,6 +76,11 @@ pub enum OnlineKey {
 }
 
 impl OnlineKey {
+    /// Returns whether a key says whom an elected master waits for.
+    pub fn is_of_quorum(key: &str) -> bool {
+        [Self::AllAckInSyncStateSet, Self::InSyncReplicas].iter().any(|it| it.name() == key)
+    }
+
     pub const ALL: [Self; 26] = [
         Self::FileReservedTime,
         Self::DeleteWhen,
