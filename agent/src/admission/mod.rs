@@ -86,6 +86,10 @@ struct Written {
     abort: Option<PathBuf>,
 }
 
+fn abort_of(launch: &Launch) -> Option<PathBuf> {
+    launch.store.as_ref().filter(|it| it.format == StoreFormat::Epochs).map(|it| it.root.join("abort"))
+}
+
 impl Admission {
     /// Returns the admission under systemd. Every boot clears the folder of the permits, and only root writes to it.
     pub fn of_host(settings: &Settings) -> Self {
@@ -176,7 +180,7 @@ impl Admission {
         let size =
             |log: &Path| unprivileged::run(self.account, || Files::open(log).ok()).ok()?.map(|it| it.file_size());
         let file_size = commit_log.as_deref().and_then(size);
-        let abort = launch.store.as_ref().filter(|it| it.format == StoreFormat::Epochs).map(|it| it.root.join("abort"));
+        let abort = abort_of(launch);
         let written = Written { permit, boot: self.boot.clone(), commit_log, file_size, abort };
         self.write(&self.path(instance, PERMIT), &written)?;
         let _ = fs::remove_file(self.path(instance, PENDING));
@@ -307,11 +311,16 @@ impl Admission {
             // Its log was deleted while it ran, or it is to be resynced: it is compared at its next start.
             _ if self.is_to_resync(name) => Ok(()),
             Some(written) if self.is_void(name, &written) => Ok(()),
-            Some(Written { permit, commit_log, .. }) => {
+            Some(Written { permit, commit_log, abort, .. }) => {
                 revoked.remove(name);
                 // A new broker has its first log only after its start.
                 let has_new_log = commit_log.is_none() && self.log_of(launch).is_some();
-                if has_new_log { self.grant(launch, &permit.partner, permit.grounds) } else { Ok(()) }
+                let is_of_older_agent = abort.is_none() && abort_of(launch).is_some();
+                if has_new_log || is_of_older_agent {
+                    self.grant(launch, &permit.partner, permit.grounds)
+                } else {
+                    Ok(())
+                }
             }
             None if revoked.contains(name) => Ok(()),
             None => self.grant(launch, partner, Grounds::Runs),
