@@ -71,6 +71,10 @@ pub fn has_little_memory(vm: &Vm) {
     let service = "[Service]\nType=oneshot\nExecStart=mount --bind /root/meminfo /proc/meminfo\n";
     let unit = format!("[Unit]\nBefore=rocketmq-agent.service\n{service}[Install]\nWantedBy=multi-user.target\n");
     vm.write("etc/systemd/system/little-memory.service", &unit);
+    // The agent's unit mounts its own /proc.
+    vm.ok(&["mkdir", "-p", "/etc/systemd/system/rocketmq-agent.service.d"]);
+    let bind = "[Service]\nBindReadOnlyPaths=/root/meminfo:/proc/meminfo\n";
+    vm.write("etc/systemd/system/rocketmq-agent.service.d/little-memory.conf", bind);
     vm.ok(&["systemctl", "enable", "--now", "little-memory"]);
 }
 
