@@ -4,6 +4,7 @@
 use super::{Goal, Jvm, TIMEOUT, lease};
 use crate::{
     host::clock,
+    rocketmq::remoting::RemotingError,
     store::{notes::Note, rewind},
 };
 use rocketmq_agent_domain::{
@@ -14,33 +15,50 @@ use rocketmq_agent_domain::{
     desired::Instance,
     vocabulary::{Fact, Role},
 };
+use tracing::error;
 
-/// Returns whether the member has the id of a master. It also has that before its first role.
-///
-/// # Errors
-/// It does not answer, or a note cannot be written.
-pub(super) async fn review(jvm: &Jvm, goal: &Goal, instance: &Instance) -> anyhow::Result<bool> {
-    let (epochs, is_master) = jvm.broker(instance, TIMEOUT).epochs().await?;
+#[derive(Default)]
+pub(super) struct Review {
+    /// The last look could not write, and has said so.
+    has_failed: bool,
+}
+
+impl Review {
+    /// Returns whether the member has the id of a master. It also has that before its first role.
+    ///
+    /// # Errors
+    /// It does not answer.
+    pub async fn look(&mut self, jvm: &Jvm, goal: &Goal, instance: &Instance) -> Result<bool, RemotingError> {
+        let (epochs, is_master) = jvm.broker(instance, TIMEOUT).epochs().await?;
+        let failure = note(jvm, goal, instance, &epochs, is_master).await.err();
+        if let Some(error) = failure.as_ref().filter(|_| !self.has_failed) {
+            error!(instance = %jvm.name, "{}: cannot note an election, so consumers may skip messages: {error:#}", jvm.name);
+        }
+        self.has_failed = failure.is_some();
+        Ok(is_master)
+    }
+}
+
+async fn note(jvm: &Jvm, goal: &Goal, instance: &Instance, epochs: &[Epoch], is_master: bool) -> anyhow::Result<()> {
     let note = Note::<Epoch>::new(&instance.launch.directory, "epoch");
     let noted = note.read().unwrap_or_default();
-    let Some(last) = epochs.last().filter(|last| noted != Some(**last)) else { return Ok(is_master) };
+    let Some(last) = epochs.last().filter(|last| noted != Some(**last)) else { return Ok(()) };
     let start = jvm.facts().and_then(|it| it.runtime.known()?.min_offset).unwrap_or_default();
-    match noted.and_then(|noted| fork_since(noted, &epochs)) {
-        Some(_) if is_master && !is_elected(jvm, goal, instance).await => return Ok(true),
+    match noted.and_then(|noted| fork_since(noted, epochs)) {
+        Some(_) if is_master && !is_elected(jvm, goal, instance).await => return Ok(()),
         Some(fork) if is_master => {
             rewind::order(&instance.launch, Rewind { is_unfenced: true, ..Rewind::to(fork.max(start), clock::now()) })?;
         }
-        Some(_) if !has_watched_master(jvm).await => return Ok(false),
+        Some(_) if !has_watched_master(jvm).await => return Ok(()),
         _ => {}
     }
-    note.write(last)?;
-    Ok(is_master)
+    Ok(note.write(last)?)
 }
 
 async fn is_elected(jvm: &Jvm, goal: &Goal, instance: &Instance) -> bool {
     let Some(expected) = &instance.broker else { return false };
-    let (_, state) = lease::ask(jvm, goal, instance, expected).await;
-    state.and_then(|it| it.master) == Some(expected.client_address.to_string())
+    let state = lease::state(jvm, goal, expected).await;
+    state.is_ok_and(|it| it.master == Some(expected.client_address.to_string()))
 }
 
 /// Returns whether the agent of another member has seen that one lead, and so has given the order.

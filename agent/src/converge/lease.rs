@@ -59,13 +59,18 @@ pub(super) async fn run(mut jvm: Jvm, news: watch::Sender<Option<SyncState>>) {
     }
 }
 
-/// Returns the standing that a member has without a slave, and its group's state. All controllers but their leader refuse.
-pub(super) async fn ask(
-    jvm: &Jvm,
-    goal: &Goal,
-    instance: &Instance,
-    expected: &ExpectedBroker,
-) -> (Standing, Option<SyncState>) {
+/// Returns the standing that a member has without a slave, and its group's state.
+async fn ask(jvm: &Jvm, goal: &Goal, instance: &Instance, expected: &ExpectedBroker) -> (Standing, Option<SyncState>) {
+    let state = match state(jvm, goal, expected).await {
+        Ok(state) => state,
+        Err(standing) => return (standing, None),
+    };
+    let has_yielded = jvm.broker(instance, TIMEOUT).epochs().await.is_ok_and(|(_, is_master)| !is_master);
+    (Standing::of(&expected.client_address.to_string(), &state, has_yielded), Some(state))
+}
+
+/// Returns a group's state, or else the standing of a master that gets none. All controllers but their leader refuse.
+pub(super) async fn state(jvm: &Jvm, goal: &Goal, expected: &ExpectedBroker) -> Result<SyncState, Standing> {
     let group = [expected.group.as_str()];
     let all: Vec<_> =
         goal.desired.controllers.iter().map(|it| Controller::new(&jvm.client, it.to_string(), TIMEOUT)).collect();
@@ -78,11 +83,5 @@ pub(super) async fn ask(
         answers += usize::from(said.as_ref().err().is_none_or(|error| error.response_code().is_some()));
         state = state.or(said.ok().and_then(|states| states.get(group[0]).map(SyncState::from)));
     }
-    if answers * 2 <= all.len() {
-        return (Standing::CutOff, None);
-    }
-    drop(asked);
-    let Some(state) = state else { return (Standing::Replaceable, None) };
-    let has_yielded = jvm.broker(instance, TIMEOUT).epochs().await.is_ok_and(|(_, is_master)| !is_master);
-    (Standing::of(&expected.client_address.to_string(), &state, has_yielded), Some(state))
+    if answers * 2 <= all.len() { Err(Standing::CutOff) } else { state.ok_or(Standing::Replaceable) }
 }

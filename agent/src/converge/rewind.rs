@@ -1,7 +1,7 @@
 //! Moves the consumers of a master back to the fork, after its log was shortened. Every round of the probe wakes it.
-//! Admission or [`epochs`] leaves the order; the rules are in `rocketmq_agent_domain::admission::rewind`.
+//! Admission or a [`Review`] leaves the order; the rules are in `rocketmq_agent_domain::admission::rewind`.
 
-use super::{Goal, Jvm, epochs};
+use super::{Goal, Jvm, epochs::Review};
 use crate::{
     rocketmq::remoting::{Broker, RemotingError},
     store::{commit_log::LocalLog, rewind},
@@ -49,14 +49,13 @@ struct Master<'m> {
 }
 
 pub(super) async fn run(mut jvm: Jvm) {
-    let mut last: Option<Run> = None;
+    let (mut last, mut review) = (None::<Run>, Review::default());
     while let Some(goal) = next_look(&mut jvm).await {
         let Some(instance) = goal.desired.instance(&jvm.name).filter(|it| it.launch.role != Role::Slave) else {
             continue;
         };
-        let reviewed = if needs_quorum(instance) { epochs::review(&jvm, &goal, instance).await } else { Ok(false) };
-        let Ok(has_master_id) = reviewed.map_err(|error| debug!("{}: no look at its epochs: {error:#}", jvm.name))
-        else {
+        let reviewed = if has_controllers(instance) { review.look(&jvm, &goal, instance).await } else { Ok(false) };
+        let Ok(has_master_id) = reviewed.map_err(|error| debug!("{}: no look at its epochs: {error}", jvm.name)) else {
             continue;
         };
         let (name, note) = (&jvm.name, rewind::note(&instance.launch));
@@ -92,14 +91,14 @@ pub(super) async fn run(mut jvm: Jvm) {
     }
 }
 
-fn needs_quorum(instance: &Instance) -> bool {
-    instance.broker.as_ref().is_some_and(ExpectedBroker::needs_quorum)
+fn has_controllers(instance: &Instance) -> bool {
+    instance.broker.as_ref().is_some_and(ExpectedBroker::has_controllers)
 }
 
 /// Waits for the next round. An election must be seen before clients come, and a round is slow while a host is silent.
 async fn next_look(jvm: &mut Jvm) -> Option<Arc<Goal>> {
     let goal = Arc::clone(&jvm.inputs.goal.borrow());
-    match !goal.waits && goal.desired.instance(&jvm.name).is_some_and(needs_quorum) {
+    match !goal.waits && goal.desired.instance(&jvm.name).is_some_and(has_controllers) {
         true => timeout(LOOK, jvm.round()).await.unwrap_or_else(|_| Some(jvm.inputs.goal(&jvm.client))),
         false => jvm.round().await,
     }

@@ -118,8 +118,7 @@ impl ExpectedBroker {
 
     /// Returns whether the agent changes a key for that, so that it may differ from the file.
     pub fn is_of_quorum(&self, key: &str) -> bool {
-        self.needs_quorum()
-            && [OnlineKey::AllAckInSyncStateSet, OnlineKey::InSyncReplicas].iter().any(|it| it.name() == key)
+        self.has_controllers() && OnlineKey::is_of_quorum(key)
     }
 
     pub fn others(&self) -> Vec<&Partner> {

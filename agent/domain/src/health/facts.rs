@@ -82,6 +82,13 @@ pub struct MemberFacts {
     pub sync: Option<Fact<SyncState>>,
 }
 
+impl MemberFacts {
+    /// Returns what the controllers say of the group, if they answered.
+    pub fn state(&self) -> Option<&SyncState> {
+        self.sync.as_ref()?.known()
+    }
+}
+
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct SyncState {
     /// Registered addresses of the members that have every acknowledged message. Only one of these can be elected.

@@ -47,7 +47,7 @@ pub(super) fn judge_member(
 
 /// Returns the master that the controllers name.
 fn elected(members: &MemberFacts) -> Option<&String> {
-    members.sync.as_ref()?.known()?.master.as_ref()
+    members.state()?.master.as_ref()
 }
 
 /// Judges its own entry in every NameServer, and returns the master that they agree on.

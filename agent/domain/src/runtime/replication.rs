@@ -8,7 +8,7 @@ use crate::{
     health::{
         cut_off::is_lowered,
         durability::{Running, Shared, Slaves, Step, next},
-        facts::BrokerFacts,
+        facts::{BrokerFacts, MemberFacts},
         sync_policy::{Slave, Track, slave_of},
     },
     rocketmq::{flush::Flush, online::IN_SYNC_REPLICAS},
@@ -58,8 +58,7 @@ impl Replication {
     pub fn plan(&self, facts: &Facts<'_>, config: &Config) -> Vec<Action> {
         if facts.expected.elections.is_some() {
             // An elected master can be alone without its agent, so its flush mode stays.
-            let sync = facts.broker.members.as_ref().and_then(|it| it.sync.as_ref()?.known());
-            let sync = sync.filter(|_| facts.expected.needs_quorum());
+            let sync = facts.broker.members.as_ref().and_then(MemberFacts::state);
             return sync.map(|sync| quorum::plan(facts.expected, sync, config)).unwrap_or_default();
         }
         let Some(mut running) = Running::of(config) else {
