@@ -58,7 +58,7 @@ groups:
         expr: |
           rocketmq_agent_instance_refuses_sends == 1
           unless on (cluster, host, name)
-          rocketmq_agent_instance_reason{kind="reason", id=~"drained|sends-held|disk-full|log-gap|read-only|too-few-in-sync"}
+          rocketmq_agent_instance_reason{kind="reason", id=~"drained|sends-held|disk-full|disk-read-only|log-gap|read-only|too-few-in-sync"}
         for: 2m
         labels: {severity: critical}
         annotations:
@@ -69,7 +69,7 @@ groups:
           runbook: rocketmq-agent explain not-answering
       - alert: RocketMQSendsRefused
         expr: |
-          rocketmq_agent_instance_reason{role!="slave", kind="reason", id=~"sends-held|disk-full|log-gap|read-only|too-few-in-sync"}
+          rocketmq_agent_instance_reason{role!="slave", kind="reason", id=~"sends-held|disk-full|disk-read-only|log-gap|read-only|too-few-in-sync"}
           or
           rocketmq_agent_instance_reason{id="sync-strict"}
         for: 1m

@@ -80,6 +80,14 @@ fn one_power_loss_excuses_a_loss_only_where_the_page_cache_is_promised() {
 }
 
 #[test]
+fn a_failed_disk_excuses_only_the_sends_before_the_fence() {
+    let send = |at| format!("1500 BEGIN read-only-disk vm1\n{at} OK c-sync-9 broker-a 1 0 10.0.0.1 900");
+    assert_eq!(broken_under(Promise::PageCache, &send(6000)), []);
+    assert_eq!(broken_under(Promise::PageCache, &send(14000)), [NothingLost]);
+    assert_eq!(broken(&send(6000)), [NothingLost]);
+}
+
+#[test]
 fn two_power_losses_excuse_only_the_last_instant() {
     assert_eq!(broken(&format!("{LOST}2300 BEGIN blackout vm2")), []);
     assert_eq!(broken(&format!("{LOST}9000 BEGIN blackout vm2")), [NothingLost]);

@@ -261,10 +261,10 @@ impl Prober {
         let (((mut runtime, answered, unauthorized), partners, members), (config, read)) =
             join(offsets, ask_config).await;
         let registered = views.iter().map(|(address, view)| (*address, addresses_of(view, expected))).collect();
-        if let (Fact::Known(runtime), Some(store)) = (&mut runtime, &instance.launch.store)
-            && config.known().is_some_and(send_fence::says_so)
-        {
-            runtime.gap = disk_gate::gap(store, runtime.max_offset);
+        if let (Fact::Known(runtime), Some(store)) = (&mut runtime, &instance.launch.store) {
+            let refuses = config.known().is_some_and(send_fence::says_so);
+            runtime.gap = refuses.then(|| disk_gate::gap(store, runtime.max_offset)).flatten();
+            runtime.has_failed_disk = disk_gate::has_failed(store);
         }
         let permission = config.known().and_then(|config| config.get(PERMISSION)?.parse().ok());
         let lost_address = config.known().and_then(|config| lost_address(config, &expected.config, machine::addresses));

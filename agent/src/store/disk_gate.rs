@@ -1,4 +1,4 @@
-//! Checks whether a broker's store has room for messages, and whether a full disk has left a gap in its log. Reserves
+//! Checks whether a broker's store can take messages, and whether a full disk has left a gap in its log. Reserves
 //! room against such a gap. The rules are in `rocketmq_agent_domain::desired::send_fence`.
 
 use crate::host::{files, untrusted};
@@ -7,13 +7,14 @@ use rocketmq_agent_domain::desired::{
     launch::{StoreFormat, StoreIdentity},
 };
 use rustix::{
-    fs::{FallocateFlags, Mode, OFlags, SeekFrom, fallocate, fstat, open, seek, statvfs},
+    fs::{FallocateFlags, Mode, OFlags, SeekFrom, fallocate, fstat, fsync, open, openat, seek, statvfs},
     io::Errno,
 };
 use std::{fs::File, io, os::unix::fs::FileExt};
 
 /// The most bytes that are reserved for one log: what a broker that writes 50 MiB a second needs until its fence.
 const RESERVE: u64 = 256 << 20;
+const WRITE: OFlags = OFlags::WRONLY.union(OFlags::NOFOLLOW).union(OFlags::NONBLOCK).union(OFlags::CLOEXEC);
 
 /// Returns the used part of the fullest disk that holds a broker's messages, 0.0 to 1.0. The rule is RocketMQ's
 /// (`UtilAll.getDiskPartitionSpaceUsedPercent`, 4.9.0-5.5.0). `None` if a disk cannot be read.
@@ -27,6 +28,20 @@ pub fn used(instance: &Instance) -> Option<f64> {
         (space.f_blocks > 0).then(|| used / (used + space.f_bavail as f64))
     });
     used.collect::<Option<Vec<f64>>>()?.into_iter().max_by(f64::total_cmp)
+}
+
+/// Returns whether the kernel has given up the disk of a commit log. Newer kernels show that in no flag of the mount.
+pub fn has_failed(store: &StoreIdentity) -> bool {
+    let check = || -> io::Result<()> {
+        let folder = untrusted::folder(&store.commit_log)?;
+        let Some(name) = untrusted::names(&folder)?.into_iter().max() else { return Ok(()) };
+        match openat(&folder, name, WRITE, Mode::empty()) {
+            // The agent's sandbox may forbid the write. Only a failed disk also refuses a sync.
+            Err(Errno::ROFS) => Ok(fsync(&folder)?),
+            opened => Ok(opened.map(drop)?),
+        }
+    };
+    check().is_err_and(|error| matches!(Errno::from_io_error(&error), Some(Errno::ROFS | Errno::IO)))
 }
 
 /// Allocates the disk blocks that follow `end` in the existing files of a commit log: a hundredth of the disk, and at most
@@ -45,8 +60,7 @@ pub fn reserve(store: &StoreIdentity, end: u64) -> io::Result<u64> {
     files.drain(..files.partition_point(|(first, _)| *first <= end).saturating_sub(1));
     let mut covered = 0;
     for (first, name) in files.iter().take_while(|(first, _)| *first < until) {
-        let flags = OFlags::WRONLY | OFlags::NOFOLLOW | OFlags::NONBLOCK | OFlags::CLOEXEC;
-        let file = open(store.commit_log.join(name), flags, Mode::empty())?;
+        let file = open(store.commit_log.join(name), WRITE, Mode::empty())?;
         let (from, to) = (end.saturating_sub(*first), fstat(&file)?.st_size.unsigned_abs().min(until - first));
         if from < to {
             fallocate(&file, FallocateFlags::KEEP_SIZE, from, to - from)?;

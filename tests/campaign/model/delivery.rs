@@ -11,6 +11,8 @@ use std::collections::{HashMap, HashSet};
 const INSTANT: Millis = 1000;
 /// A page cache holds a message for at most this long.
 const CACHED: Millis = 60_000;
+/// The agent fences a broker within this time after its disk fails.
+const FENCED: Millis = 8000;
 /// The findings with which an agent says that a master's messages have one copy.
 const ALONE: [&str; 2] = ["sync-lowered", "acknowledged-alone"];
 /// Those with which it names a file of messages that it does not deliver by itself.
@@ -106,7 +108,11 @@ fn has_expired(history: &History, send: &Send) -> bool {
 
 /// Returns whether a step that came after the send takes its message out of the promise.
 fn is_excluded<'h>(history: &History<'h>, send: &Send<'h>, promise: Promise) -> bool {
-    let moment = |it: &Span| if it.action == Action::OlderCopy { it.to } else { it.from };
+    let moment = |it: &Span| match it.action {
+        Action::OlderCopy => it.to,
+        Action::ReadOnlyDisk if promise != Promise::TwoHostsOrOneDisk => it.from + FENCED,
+        _ => it.from,
+    };
     let episodes = history.episodes.iter().skip(history.episode_at(send.at)).take(2);
     let later = episodes.flat_map(|it| &it.spans).filter(|it| moment(it) + INSTANT >= send.at);
     let is_its_host =

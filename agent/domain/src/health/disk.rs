@@ -12,6 +12,7 @@ const NEARLY: f64 = 0.80;
 const SOON_MINUTES: u64 = 24 * 60;
 
 pub(super) fn judge_disk(runtime: &Runtime, findings: &mut Findings) {
+    findings.reasons.extend(runtime.has_failed_disk.then(|| finding::DISK_FAILED.with(&[])));
     let Some(used) = runtime.disk_used else { return };
     let percent = (used * 100.0).floor();
     if used >= DISK_REFUSES {

@@ -153,6 +153,8 @@ pub struct Runtime {
     pub earliest_message: Option<Timestamp>,
     /// Used part of the fullest disk that holds the store, 0 to 1.
     pub disk_used: Option<f64>,
+    /// The kernel has stopped writing to the disk of its commit log. The broker does not notice.
+    pub has_failed_disk: bool,
     /// How fast that disk fills, if it does.
     pub filling: Option<Filling>,
     /// How long the message that is being stored now has held the store's lock.

@@ -38,6 +38,8 @@ pub enum Fence {
     /// It lacks the topics of the other masters.
     New,
     DiskFull,
+    /// The kernel writes nothing more to the disk of its log.
+    DiskFailed,
     /// Its next start drops what follows a gap in its log.
     LogGap,
     Promoted,
@@ -53,7 +55,10 @@ pub enum Fence {
 impl Fence {
     /// Returns whether the broker also refuses clients that still have it in their route.
     pub fn refuses(self) -> bool {
-        matches!(self, Self::DiskFull | Self::LogGap | Self::Promoted | Self::CutOff | Self::Unverified)
+        matches!(
+            self,
+            Self::DiskFull | Self::DiskFailed | Self::LogGap | Self::Promoted | Self::CutOff | Self::Unverified
+        )
     }
 }
 
@@ -84,6 +89,7 @@ pub struct Process {
     /// It could acknowledge a send, or a longer wait would not help.
     pub is_able: bool,
     pub has_gap: bool,
+    pub has_failed_disk: bool,
     pub is_cut_off: bool,
 }
 
@@ -93,13 +99,14 @@ impl Process {
             has_settled: answers_for >= SETTLES,
             is_able: can_acknowledge(expected, facts) || answers_for >= LONGEST_WAIT,
             has_gap: facts.runtime.known().is_some_and(|runtime| runtime.gap.is_some()),
+            has_failed_disk: facts.runtime.known().is_some_and(|runtime| runtime.has_failed_disk),
             is_cut_off,
         }
     }
 
-    /// Returns what counts for broker.conf. The next start drops a gap, and waits for its slaves again.
+    /// Returns what counts for broker.conf. The next start drops a gap, needs a sound disk, and waits for its slaves again.
     pub fn for_file(self) -> Self {
-        Self { has_gap: false, is_cut_off: false, ..self }
+        Self { has_gap: false, has_failed_disk: false, is_cut_off: false, ..self }
     }
 }
 
@@ -127,6 +134,7 @@ pub fn reasons(instance: &Instance, facts: Facts, process: Process) -> Fences {
         (Fence::Retiring, may_lead && broker.is_retiring),
         (Fence::New, is_master && facts.is_new),
         (Fence::DiskFull, facts.is_disk_full),
+        (Fence::DiskFailed, process.has_failed_disk),
         (Fence::LogGap, process.has_gap),
         (Fence::Promoted, is_master && facts.is_promoted && !(process.has_settled && process.is_able)),
         (Fence::CutOff, may_lead && process.is_cut_off),

@@ -29,10 +29,11 @@ pub enum Verdict {
 }
 
 /// Reasons why a master that answers accepts no messages.
-const REFUSES: [&str; 6] = [
+const REFUSES: [&str; 7] = [
     finding::NEW_MASTER.id,
     finding::DRAINED.id,
     finding::DISK_REFUSES.id,
+    finding::DISK_FAILED.id,
     finding::SENDS_HELD.id,
     finding::LOG_GAP.id,
     finding::READ_ONLY.id,

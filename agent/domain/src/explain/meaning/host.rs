@@ -30,7 +30,7 @@ meanings! {
         "`rocketmq-agent plan` on the broker's host lists each difference with its next step." => "在 broker 的主机上运行 `rocketmq-agent plan`，它会列出每处差异和下一步。";
     "disk-read-only":
         "A disk that the instances write to is mounted read-only." => "实例要写入的磁盘被挂载为只读。",
-        "Nothing can start on it. The kernel remounts a disk like this after a disk error." => "在它上面什么也不能启动；磁盘出错后内核会这样做。",
+        "Nothing can start on it, and a running broker is fenced. The kernel remounts a disk like this after a disk error." => "在它上面什么也不能启动，运行中的 broker 不再接收发送；磁盘出错后内核会这样做。",
         "`dmesg` shows why. Repair the disk, then run `mount -o remount,rw`." => "`dmesg` 会说明原因；修复后执行 `mount -o remount,rw`。";
     "distribution-unknown":
         "The agent could not check whether the RocketMQ release is installed." => "无法查看 RocketMQ 发布包是否存在。",

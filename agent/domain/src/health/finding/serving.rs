@@ -223,6 +223,11 @@ findings! {
         "free space on it, or lower fileReservedTime so that messages expire sooner"
         => "它的磁盘已用 {percent} %；到 90 % RocketMQ 就不再接收消息",
         "在磁盘上腾出空间，或减小 fileReservedTime，让消息更早过期";
+    DISK_FAILED: "disk-read-only",
+        "the kernel has stopped writing to the disk of its commit log; the agent fences it, because RocketMQ would still acknowledge messages",
+        "check `dmesg` for a disk error, repair the disk, and reboot the host"
+        => "内核已停止写入它的 commit log 所在的磁盘；agent 不让它接收发送，因为 RocketMQ 仍会确认消息",
+        "用 `dmesg` 查看磁盘错误，修复磁盘，然后重启主机";
     SENDS_HELD: "sends-held",
         "it accepts no messages: the agent fences it while its disk is full, because in its first minute a broker acknowledges messages that it cannot write",
         "free space on its disk; the agent then lets it accept messages again, without a restart"

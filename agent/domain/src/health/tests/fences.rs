@@ -72,6 +72,17 @@ fn a_promoted_master_is_fenced_for_a_minute_and_until_it_could_acknowledge() {
     assert_eq!(fences(&master(), promoted, 60, alone_and_lowered), []);
 }
 
+#[test]
+fn a_master_on_a_failed_disk_refuses_sends_and_says_why() {
+    fn fail(facts: &mut BrokerFacts) {
+        let Fact::Known(runtime) = &mut facts.runtime else { panic!() };
+        runtime.has_failed_disk = true;
+    }
+    assert_eq!(fences(&master(), Facts::default(), 600, fail), [Fence::DiskFailed]);
+    assert!(Fence::DiskFailed.refuses());
+    assert_eq!(ids(&judged("2m-2s-sync", "broker-a", fail).reasons), ["disk-read-only"]);
+}
+
 fn all(instance: &Instance) -> Fences {
     let facts = Facts {
         is_host_drained: true,
