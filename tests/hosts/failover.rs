@@ -48,6 +48,7 @@ pub fn suites() -> Vec<Suite<Lab>> {
                 failover::init_sets_up_two_hosts_and_a_witness,
                 failover::an_import_places_what_runs,
                 failover::the_members_follow_again_after_a_blackout,
+                failover::a_member_on_another_branch_can_be_promoted,
                 failover::a_member_is_resynced_and_a_host_is_drained,
                 failover::a_host_comes_and_goes_with_its_group,
                 failover::the_witness_and_then_a_lost_host_are_replaced,
@@ -180,6 +181,27 @@ pub fn the_members_follow_again_after_a_blackout(lab: &mut Lab) {
     for (now, before) in epochs(lab).iter().zip(before) {
         assert!(now.last() != before.last() && before.iter().all(|it| now.contains(it)), "{before:?} became {now:?}");
     }
+}
+
+/// Each member has messages that the other lacks, and the only one in sync is stopped.
+pub fn a_member_on_another_branch_can_be_promoted(lab: &mut Lab) {
+    let (mut clients, group) = (Workload::start(lab, "forked"), GROUPS[0]);
+    let (old, new) = (lab.master_of(group), lab.in_role(group, Role::Slave)[0]);
+    let address = lab.instance(old, group).unwrap().address;
+    lab.host(old).sends_nothing_to(lab.host(new), true);
+    assert!(!takes_sends(lab, &Broker::new(&lab.client, address.to_string(), 2 * HASTE)));
+    lab.vm(old).vanish();
+    lab.host(old).sends_nothing_to(lab.host(new), false);
+    clients.until_acknowledged_by(group, 100);
+    ok(lab.host(new), &format!("stop {group} --now"));
+    until(LONG, "it has stopped", || lab.instance(new, group).is_ok_and(|it| it.pid.is_none()));
+    lab.vm(old).boot();
+    lab.until_reason(old, group, "waits-for-election");
+    print!("{}", ok(lab.host(old), &format!("group promote {group} --to {old} --yes")));
+    ok(lab.host(new), &format!("start {group}"));
+    all_is_well(lab, clients);
+    assert_eq!(lab.master_of(group), old);
+    all_logs_agree(lab);
 }
 
 pub fn a_member_is_resynced_and_a_host_is_drained(lab: &mut Lab) {

@@ -32,6 +32,7 @@ use rocketmq_agent_domain::{
     vocabulary::{Cause, HostName, Role, chain},
 };
 use std::time::{Duration, Instant};
+use tokio::time::timeout;
 
 const TIMEOUT: Duration = Duration::from_secs(3);
 
@@ -160,6 +161,18 @@ impl<'c> Candidate<'c> {
         Some(pending(finding::WAITS_FOR_ELECTION.with(&[("hosts", &hosts), ("instance", &self.store.broker)])))
     }
 
+    /// Advises a promotion only if no member runs that the controllers may elect.
+    async fn waits_for_election(&self, hosts: &[HostName]) -> anyhow::Result<Option<Pending>> {
+        for host in hosts {
+            if let Some(log) = self.channel(host)?.log
+                && timeout(TIMEOUT, log.extent()).await.is_ok_and(|said| said.is_ok_and(|it| it.running))
+            {
+                return Ok(Some(pending(finding::ELECTION_IS_NEAR.with(&[("host", host)]))));
+            }
+        }
+        Ok(self.waits_for(hosts))
+    }
+
     async fn start(
         &self,
         leader: &Controller,
@@ -184,7 +197,7 @@ impl<'c> Candidate<'c> {
             Way::Start => Ok(settle(Attempt::Granted(Grounds::Clean), partner, tries)),
             Way::Follow(master) => self.follow(&master, None, tries).await,
             Way::LeaveSet => Ok(Some(pending(finding::WAITS_TO_LEAVE_SET.with(&[])))),
-            Way::Wait(hosts) => Ok(self.waits_for(&hosts)),
+            Way::Wait(hosts) => self.waits_for_election(&hosts).await,
             Way::Fetch(hosts) => {
                 for host in &hosts {
                     if let Some(pending) = settle(self.fetch(host, tries).await?, host, tries) {
@@ -295,7 +308,7 @@ impl<'c> Candidate<'c> {
         let waits = match way(&in_sync(self.instance, state), None, false) {
             _ if founds => self.found(missed, (leader, state), tries).await?,
             Way::Follow(master) => self.follow(&master, Some(missed), tries).await?,
-            _ => self.waits_for(founder.filter(|it| self.partners().contains(it)).cloned().as_slice()),
+            _ => self.waits_for_election(founder.filter(|it| self.partners().contains(it)).cloned().as_slice()).await?,
         };
         if waits.is_none() {
             self.in_store(|store| elected::forget_id(&store.root))??;
@@ -312,14 +325,18 @@ impl<'c> Candidate<'c> {
         (leader, state): (&Controller, &SyncState),
         tries: &mut Tries,
     ) -> anyhow::Result<Option<Pending>> {
-        let (mut end, mut is_unclean) = (0, false);
+        let (mut end, mut is_unclean, mut has_forked) = (0, false, false);
         for partner in self.partners() {
             let seeker = self.seeker(Role::Master, partner);
-            let attempt = self.admission.rejoin(&seeker, missed, &self.channel(partner)?, tries).await?;
+            let mut attempt = self.admission.rejoin(&seeker, missed, &self.channel(partner)?, tries).await?;
             let own = seeker.extent().await?;
             // An emptied store must not replace what a silent host has.
             if own.is_empty() && matches!(attempt, Attempt::Granted(Grounds::Promoted)) {
                 return Ok(self.waits_for(std::slice::from_ref(partner)));
+            }
+            // The members stopped in different epochs. The other one sets its branch aside, and sends it again.
+            if matches!(&attempt, Attempt::Waits(it) if finding::DIVERGED.is(&it.cause)) {
+                (attempt, has_forked) = (Attempt::Granted(Grounds::Promoted), true);
             }
             if let Some(pending) = settle(attempt, partner, tries) {
                 return Ok(Some(pending));
@@ -333,7 +350,7 @@ impl<'c> Candidate<'c> {
         {
             return Ok(Some(pending(finding::WAITS_FOR_CONTROLLERS.with(&[("why", &chain(&error))]))));
         }
-        if missed.lost.is_some() || is_unclean {
+        if missed.lost.is_some() || is_unclean || has_forked {
             self.admission.order_rewind(self.instance, end, None, is_unclean)?;
         }
         // The controllers count from 1, so epoch 0 can stand for all that the log has so far.

@@ -42,6 +42,11 @@ findings! {
     WAITS_TO_LEAVE_SET: "waits-for-election",
         "it may lack messages, and the controllers still count it as in sync", "wait: its master reports the change within a minute"
         => "它可能缺少消息，而 controller 仍然认为它是同步的", "等待：它的主节点会在一分钟内报告变化";
+    ELECTION_IS_NEAR: "waits-for-election",
+        "its group has no master yet; the member on {host} runs, and can be elected",
+        "wait: it starts after the election"
+        => "它的组还没有主节点；{host} 上的成员正在运行，可以当选",
+        "请等待：它会在选举之后启动";
     WAITS_FOR_ELECTION: "waits-for-election",
         "its group has no master, and the member on {hosts} may have messages that it lacks",
         "start {hosts}. If it is lost: `rocketmq-agent group promote {instance}`"

@@ -8,7 +8,7 @@ use crate::cli::{
 };
 use anyhow::{Context, bail};
 use rocketmq_agent_domain::{
-    health::report::InstanceReport,
+    health::report::{InstanceReport, State},
     operations::{
         membership::Operation,
         precedence::interruptions,
@@ -40,6 +40,14 @@ impl Committed {
             bail!(text!(
                 "nothing was changed: the NameServers still list a master of {group}. If it is lost, the controllers elect another one",
                 "什么也没有改变：NameServer 仍然列出 {group} 的主节点。如果它已经丢失，controller 会另选一个"
+            ));
+        }
+        if let Some((host, _)) =
+            members.iter().find(|(_, it)| to.is_none() && it.state == State::Starting && it.pid.is_some())
+        {
+            bail!(text!(
+                "nothing was changed: {group} is starting on {host}, and may be elected. Wait, or name a member with --to",
+                "什么也没有改变：{group} 正在 {host} 上启动，可能当选。请等待，或用 --to 指定一个成员"
             ));
         }
         if !report.instances().any(|(_, it)| it.leader == Some(true)) {
