@@ -10,7 +10,8 @@ use std::fs;
 const GROUP: &str = "broker-a";
 
 /// Each of the three hosts has a controller.
-pub const CONTROLLERS: &str = "[controller]\nheap = \"128M\"\n";
+pub const CONTROLLERS: &str =
+    "[controller]\nheap = \"128M\"\njava_options = [\"-XX:TieredStopAtLevel=1\", \"-Dtls.server.mode=disabled\"]\n";
 
 pub fn the_package_and_one_file_bring_up_a_group_that_elects_its_master(lab: &mut Lab) {
     lab.install_everywhere();

@@ -74,5 +74,7 @@ impl Vm {
     pub fn vanish(&mut self) {
         run("ip", &["link", "set", &self.cable(), "down"]);
         self.power_off();
+        // The kernel would send what its closed sockets still hold after the next boot.
+        run("ss", &["--net", &self.namespace(), "--tcp", "--kill"]);
     }
 }

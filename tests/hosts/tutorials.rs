@@ -2,6 +2,7 @@
 
 use crate::{
     adoption,
+    campaign::make_bare,
     joining::has_little_memory,
     lab::{Lab, package},
     one_file::FILE,
@@ -126,10 +127,12 @@ pub fn install(lab: &mut Lab) -> Page {
     page
 }
 
-fn init_and_join(lab: &Lab, page: &mut Page) {
+/// Returns the page's `join` command.
+fn init_and_join(lab: &Lab, page: &mut Page) -> String {
     let (printed, join) = (ok(&lab.vms[0], &page.next("init")), page.next("join"));
     lab.vms[1..].iter().for_each(|vm| Page::join(&join, &printed, vm));
     lab.until_ready();
+    join
 }
 
 /// Puts the program on a host as `cargo install` does, and types the page's `init`.
@@ -184,7 +187,7 @@ pub fn two_vms_can_be_followed(lab: &mut Lab) {
 pub fn three_vms_can_be_followed(lab: &mut Lab) {
     let mut page = Page::read("docs/start/three-vms.md");
     install(lab);
-    init_and_join(lab, &mut page);
+    let join = init_and_join(lab, &mut page);
     let master = lab.master_of("broker-a");
     let other = lab.vms.iter().map(|vm| vm.name).find(|host| *host != master).unwrap();
     lab.vm(master).power_off();
@@ -198,5 +201,11 @@ pub fn three_vms_can_be_followed(lab: &mut Lab) {
     lab.vm(master).boot();
     lab.until_ready();
     assert_ne!(lab.master_of("broker-a"), master);
+    lab.vms.iter_mut().for_each(make_bare);
+    let printed = ok(&lab.vms[0], &page.next("--witness"));
+    lab.vms[1..].iter().for_each(|vm| Page::join(&join, &printed, vm));
+    lab.until_ready();
+    assert!(lab.instance("vm3", "controller").is_ok() && lab.instance("vm3", "broker-a").is_err());
+    page.shows(&ok(&lab.vms[0], &smoke), "10 sent, all SEND_OK, all read back");
     page.is_done();
 }

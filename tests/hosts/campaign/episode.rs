@@ -231,7 +231,7 @@ impl<'l> Run<'l> {
         self.clients.tell("pause");
         self.proxied.iter_mut().for_each(ProxiedClients::pause);
         let mut ends = String::new();
-        if is_whole {
+        if is_whole || self.is_by_hand() {
             self.until_deliveries_end();
             let now = Recorder::now();
             let stored = self.clients.stored();

@@ -26,6 +26,7 @@ use crate::{
 };
 use cluster::{Cluster, MODES};
 use episode::Run;
+pub use errands::make_bare;
 use std::{
     collections::BTreeMap,
     env,
@@ -117,7 +118,7 @@ impl Campaign {
         fs::write(folder.join("index.html"), page::render(&title, &history, &judgement)).unwrap();
         println!("{title}: {}", table::summary(&history, &judgement));
         judgement.findings.iter().for_each(|it| println!("FINDING in episode {}: {it}", history.episode_at(it.at) + 1));
-        if folder == self.folder && self.cluster.release.is_none() {
+        if (folder == self.folder || self.cluster.is_by_hand) && self.cluster.release.is_none() {
             self.keep_costs(&history, &judgement);
         }
         (done, judgement.findings.first().map(|it| (it.clone(), history.episode_at(it.at))))
@@ -128,7 +129,16 @@ impl Campaign {
         let run = Cost { cluster: self.cluster.name(), is_by_hand: self.cluster.is_by_hand, commit, ..Cost::default() };
         let lines =
             table::costs(history, judgement, &run).into_iter().map(|it| serde_json::to_string(&it).unwrap() + "\n");
-        File::create(self.folder.join("costs")).unwrap().write_all(lines.collect::<String>().as_bytes()).unwrap();
+        let mut file = File::options().create(true).append(true).open(self.folder.join("costs")).unwrap();
+        file.write_all(lines.collect::<String>().as_bytes()).unwrap();
+    }
+
+    /// Runs the episodes after `done` on new clusters, because nobody repairs hand-written units.
+    fn go_on_by_hand(&self, mut done: usize, began: Instant) {
+        while done < self.schedule.0.len() && began.elapsed() < self.time {
+            let rest = Schedule(self.schedule.0[done..].to_vec());
+            done += self.run(&rest, &self.folder.join(format!("after-{done}"))).0.0.len();
+        }
     }
 
     /// Looks for a shorter schedule that breaks the same rule, for at most `SHRINK` minutes.
@@ -165,14 +175,19 @@ pub fn main() -> ExitCode {
     };
     println!("SEED={} MODE={}", campaign.seed, campaign.cluster.mode);
     let _ = fs::remove_dir_all(&campaign.folder);
+    let began = Instant::now();
     let (schedule, found) = campaign.run(&campaign.schedule, &campaign.folder);
     println!("{}", campaign.folder.join("index.html").display());
     match found {
-        Some((finding, episode)) if !campaign.cluster.is_by_hand => {
+        _ if campaign.cluster.is_by_hand => {
+            campaign.go_on_by_hand(schedule.0.len(), began);
+            ExitCode::SUCCESS
+        }
+        Some((finding, episode)) => {
             campaign.shrink(&schedule, &finding, episode);
             ExitCode::FAILURE
         }
-        _ => ExitCode::SUCCESS,
+        None => ExitCode::SUCCESS,
     }
 }
 
