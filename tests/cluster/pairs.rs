@@ -4,10 +4,10 @@
 use crate::{
     by_hand::run,
     elections,
-    lab::{LONG, Lab, Sender, poll, signal, until},
+    lab::{Lab, Sender, signal},
     rollout,
 };
-use rocketmq_agent_domain::{desired::send_fence::says_so, vocabulary::Role};
+use rocketmq_agent_domain::vocabulary::Role;
 use rustix::process::Signal;
 use std::{collections::BTreeSet, fs};
 
@@ -87,17 +87,16 @@ pub fn the_whole_cluster_stops_and_starts_again_with_all_messages(lab: &mut Lab)
     lab.receive_all("Whole", "AfterTheStop", &sent);
 }
 
-/// Its sends would wait for a member that it cannot reach. A client that is refused at once tries the other group.
+/// The agent ends it, because it may have a successor. A client that is refused at once tries the other group.
 pub fn a_master_that_reaches_nobody_refuses_sends_at_once(lab: &mut Lab) {
     let host = lab.master_of(GROUPS[0]);
     let other = if host == "vm1" { "vm2" } else { "vm1" };
+    let broker = lab.broker(host, GROUPS[0]);
     let mut frozen = vec![lab.pid(other, GROUPS[0])];
     frozen.extend(["vm1", "vm2", "vm3"].map(|host| lab.pid(host, "controller")));
     frozen.iter().for_each(|pid| signal(*pid, Signal::STOP));
-    let broker = lab.broker(host, GROUPS[0]);
-    let refuses = || lab.wait(broker.config()).is_ok_and(|config| says_so(&config));
-    until(LONG, "it refuses sends", refuses);
+    lab.until_reason(host, GROUPS[0], "waits-for-controllers");
+    assert!(lab.wait(broker.config()).is_err());
     frozen.iter().for_each(|pid| signal(*pid, Signal::CONT));
-    poll(LONG, "it takes them again", || if refuses() { Err("not yet".to_owned()) } else { Ok(()) });
     lab.until_ready();
 }

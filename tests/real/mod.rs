@@ -46,8 +46,9 @@ pub fn with_idle_brokers(text: &str, version: &str) -> String {
 
 /// Returns the cluster file with other JVM options for its brokers.
 pub fn with_broker_options(text: &str, options: &[&str]) -> String {
-    let (before, after) = text.rsplit_once(SHORT_LIVED).expect("brokers have the options of all tests");
-    format!("{before}java_options = {options:?}\n{after}")
+    let (head, section) = text.split_at(text.find("[broker]\n").expect("the file has brokers"));
+    let (before, after) = section.split_once(SHORT_LIVED).expect("brokers have the options of all tests");
+    format!("{head}{before}java_options = {options:?}\n{after}")
 }
 
 pub fn root() -> &'static Path {
