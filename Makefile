@@ -188,7 +188,6 @@ more: hosts-tools released arm64 $(MORE_CLIENTS) $(GO_CLIENT) ## Clusters and ho
 	tests/hosts/run.sh --more $(if $(RESUME),--resume)
 	for name in elected unwatched convert; do \
 		MODE=witness SHRINK=0 SCHEDULE=tests/hosts/campaign/$$name.schedule tests/hosts/run.sh --campaign; done
-	SHRINK=0 SCHEDULE=tests/hosts/campaign/thawed.schedule tests/hosts/run.sh --campaign
 	MODE=single SHRINK=0 SCHEDULE=tests/hosts/campaign/each.schedule tests/hosts/run.sh --campaign
 
 soak: hosts-tools ## Losses of power at random moments under load, SOAK=50 of them; the same ones again: SEED=n

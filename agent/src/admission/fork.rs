@@ -50,8 +50,7 @@ impl Admission {
     ) -> anyhow::Result<()> {
         let launch = &instance.launch;
         let unheard = tries.granted.iter().filter(|(_, grounds)| matches!(grounds, Grounds::Alone | Grounds::Clean));
-        let unheard = unheard.map(|(host, _)| host).chain(tries.unsettled.iter().filter(|_| is_unclean));
-        let silent: BTreeSet<HostName> = unheard.filter(|_| !own.is_empty()).cloned().collect();
+        let silent: BTreeSet<HostName> = unheard.map(|(host, _)| host.clone()).filter(|_| !own.is_empty()).collect();
         // Without a channel no agent could ever close the branch.
         let begins_branch = tries.has_channel && !silent.is_empty();
         if missed.map_or(is_unclean || begins_branch, |missed| missed.lost.is_some()) {

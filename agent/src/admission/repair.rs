@@ -45,7 +45,6 @@ pub(super) async fn master(
         }
         Lengths::Compare(range) => range,
     };
-    tries.unsettled.extend((other.running && !other.serving).then(|| seeker.partner.clone()));
     let pair = Pair { local: &seeker.log, side: Side::Master, remote: log };
     loop {
         let tails = match compare(&pair, range.clone(), enough(Role::Master)).await? {

@@ -18,10 +18,7 @@ use rocketmq_agent_domain::{
     rocketmq::{commit_log::Extent, properties},
     vocabulary::{Cause, HostName, Role},
 };
-use std::{
-    collections::{BTreeMap, BTreeSet},
-    time::Instant,
-};
+use std::{collections::BTreeMap, time::Instant};
 
 /// What is remembered from one attempt to the next.
 #[derive(Debug, Default)]
@@ -34,8 +31,6 @@ pub(super) struct Tries {
     pub repaired: Option<(u64, u64)>,
     /// The members that need not be asked again, by their hosts.
     pub granted: BTreeMap<HostName, Grounds>,
-    /// The members that ran without an answer. A frozen one may still read what the master sent before its end.
-    pub unsettled: BTreeSet<HostName>,
     /// The timeline of the group in which they were asked.
     pub timeline: u64,
     /// The hosts share a secret or certificates, so their agents can compare logs.

@@ -41,8 +41,8 @@ pub(super) async fn settle(
         return Ok(());
     }
     let mut all = branches::of(launch)?;
-    // The master may have ended meanwhile, and begun another branch. A frozen slave may still read a lost one.
-    if all.forks(host) == forks && (other.serving || !other.running) {
+    // The master may have ended meanwhile, and begun another branch.
+    if all.forks(host) == forks {
         all.close(host);
         branches::note(&launch.directory).write(&all)?;
         info!(instance = %launch.instance, "{}: its slave on {host} follows its timeline", launch.instance);
