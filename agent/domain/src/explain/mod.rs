@@ -9,6 +9,7 @@ pub mod changes;
 pub mod findings;
 pub mod meaning;
 pub mod notice;
+mod promotion;
 mod silent_host;
 
 use crate::{
@@ -95,6 +96,7 @@ pub fn cluster(report: &ClusterReport) -> Vec<Point> {
             _ => points.push(silent_host::point(report, view)),
         }
     }
+    points.iter_mut().for_each(|point| promotion::complete(report, point));
     points.extend(report.operations().into_iter().map(|it| {
         let what = text!("operation {}: {}", "操作 {}：{}", it.name, it.waits.what).into();
         Point::new(Weight::Waits, None, None, &Cause { what, ..it.waits.clone() }, Some(it.waits_since))

@@ -1,6 +1,6 @@
 //! Describes a host whose agent does not answer, and chooses the commands that work in this situation.
 
-use super::{Point, Weight};
+use super::{Point, Weight, promotion};
 use crate::{
     health::{
         access::Serves,
@@ -12,8 +12,7 @@ use crate::{
         sighting::{Presence, Sighting},
     },
     language::Text,
-    operations::waiver::Waived,
-    vocabulary::{Cause, HostName, InstanceName, Line, Role},
+    vocabulary::{Cause, HostName, Line},
 };
 use std::fmt::Display;
 
@@ -106,19 +105,5 @@ fn promotions(report: &ClusterReport, sighting: &Sighting) -> Vec<Text> {
         return Vec::new();
     }
     let masters = sighting.instances.iter().filter_map(|it| Some((&it.instance, it.timeline?)));
-    let step = |(group, timeline): (&InstanceName, u64)| {
-        let members = report.hosts.iter().filter_map(|view| report.instance(group.as_str(), &view.host));
-        let slaves = members.filter(|it| it.role == Role::Slave && it.answers);
-        let heir = slaves.max_by_key(|it| (it.timeline, it.in_sync_at.is_some(), it.max_offset))?;
-        let (whats, flags): (Vec<Text>, Vec<&str>) = Waived::default().obstacles(heir, timeline).into_iter().unzip();
-        let (what, flags) = (Text::join(&whats, "; "), flags.join(" "));
-        Some(match whats.is_empty() {
-            true => text!("run `rocketmq-agent group promote {group}`", "运行 `rocketmq-agent group promote {group}`"),
-            false => text!(
-                "`rocketmq-agent group promote {group} {flags}` promotes the slave, but {what}",
-                "`rocketmq-agent group promote {group} {flags}` 可以提升从节点，但{what}"
-            ),
-        })
-    };
-    masters.filter_map(step).collect()
+    masters.filter_map(|(group, timeline)| promotion::step(report, group, timeline)).collect()
 }

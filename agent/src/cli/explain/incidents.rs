@@ -154,6 +154,20 @@ fn a_master_that_no_namesrv_lists_takes_no_sends() {
 }
 
 #[test]
+fn the_advice_for_an_empty_master_accepts_a_slave_that_may_be_stale() {
+    let mut report = report(Scene { crashing: Some(("vm1", "broker-a")), ..Scene::default() });
+    let empty = admission::MASTER_EMPTY.with(&[("host", &"vm2"), ("size", &"1 MiB"), ("instance", &"broker-a")]);
+    for it in report.hosts.iter_mut().flat_map(|view| &mut view.report.as_mut().unwrap().instances) {
+        it.in_sync_at = None;
+        if it.instance.as_str() == "broker-a" && !it.answers {
+            it.reasons = vec![empty.clone()];
+        }
+    }
+    let screen = in_short(&report);
+    assert!(screen.contains("`rocketmq-agent group promote broker-a --accept-stale`"), "{screen}");
+}
+
+#[test]
 fn a_promotion_is_advised_only_as_the_command_would_accept_it() {
     let changed = |change: fn(&mut rocketmq_agent_domain::health::report::HostReport)| {
         let mut report = report(lost());

@@ -1,0 +1,41 @@
+//! Advises `group promote` with the flags that the command would ask for.
+
+use super::Point;
+use crate::{
+    admission::finding::MASTER_EMPTY,
+    health::cluster::ClusterReport,
+    language::Text,
+    operations::waiver::Waived,
+    placement::timeline::FIRST,
+    vocabulary::{InstanceName, Line, Role},
+};
+
+/// Returns the step that promotes a group's best slave; `None` if none answers. `timeline` is the group's newest.
+pub(super) fn step(report: &ClusterReport, group: &InstanceName, timeline: u64) -> Option<Text> {
+    let members = report.hosts.iter().filter_map(|view| report.instance(group.as_str(), &view.host));
+    let slaves = members.filter(|it| it.role == Role::Slave && it.answers);
+    let heir = slaves.max_by_key(|it| (it.timeline, it.in_sync_at.is_some(), it.max_offset))?;
+    let (whats, flags): (Vec<Text>, Vec<&str>) = Waived::default().obstacles(heir, timeline).into_iter().unzip();
+    let (what, flags) = (Text::join(&whats, "; "), flags.join(" "));
+    Some(match whats.is_empty() {
+        true => text!("run `rocketmq-agent group promote {group}`", "运行 `rocketmq-agent group promote {group}`"),
+        false => text!(
+            "`rocketmq-agent group promote {group} {flags}` promotes the slave, but {what}",
+            "`rocketmq-agent group promote {group} {flags}` 可以提升从节点，但{what}"
+        ),
+    })
+}
+
+/// Completes the advice for an empty master, whose own host does not know what the slave may lack.
+pub(super) fn complete(report: &ClusterReport, point: &mut Point) {
+    let Some(group) = point.instance.as_ref().filter(|_| MASTER_EMPTY.is(&point.cause)) else { return };
+    let timelines = report.instances().filter(|(_, it)| it.instance == *group).filter_map(|(_, it)| it.timeline);
+    let Some(step) = step(report, group, timelines.max().unwrap_or(FIRST)) else { return };
+    let fix = Line::from(text!(
+        "restore its store. If the store is lost, {step}",
+        "把它的存储放回去。如果存储已经丢失，{step}"
+    ));
+    point.next.retain(|it| *it != point.cause.fix);
+    point.next.insert(0, fix.clone());
+    point.cause.fix = fix;
+}
