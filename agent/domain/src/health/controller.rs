@@ -17,8 +17,12 @@ pub(super) fn judge_controller(facts: &ControllerFacts, report: &mut InstanceRep
     }
     let own = facts.own.and_then(|own| facts.leaders.get(&own)).and_then(|said| said.known().cloned().flatten());
     let named: BTreeSet<&String> = facts.leaders.values().filter_map(|said| said.known()?.as_ref()).collect();
+    let leaderless = facts.leaders.values().filter(|said| said.known().is_some_and(Option::is_none)).count();
     if own.is_none() {
         findings.reasons.push(finding::NO_LEADER.with(&[("answering", &answering), ("all", &all)]));
+    } else if facts.is_leader && leaderless > 0 && leaderless + 1 == answering {
+        // DLedger times its heartbeats by the wall clock, and nobody is elected while one says that it leads.
+        findings.reasons.push(finding::NO_FOLLOWER.with(&[]));
     } else if named.len() > 1 {
         let named = named.into_iter().map(String::as_str).collect::<Vec<_>>().join(" and ");
         findings.reasons.push(finding::LEADERS_DIFFER.with(&[("named", &named)]));
@@ -56,7 +60,7 @@ mod tests {
             Fact::Unknown(why) => Fact::Unknown(why),
         };
         let facts = ControllerFacts {
-            is_leader: false,
+            is_leader: leaders[0] == Fact::Known(Some("10.0.0.1:9879")),
             leaders: desired.controllers.iter().copied().zip(leaders.map(said)).collect(),
             own: Some(instance.launch.controller_inside().unwrap_or(instance.address)),
         };
@@ -66,6 +70,13 @@ mod tests {
             false => ServiceFacts::Controller(Fact::Known(facts)),
         };
         judge_instance(instance, &Fact::Known(running), Some(&facts))
+    }
+
+    #[test]
+    fn a_leader_that_nobody_follows_is_told_to_restart() {
+        let own = || Fact::Known(Some("10.0.0.1:9879"));
+        assert!(judged(false, [own(), Fact::Known(None), Fact::Known(None)]).reasons[0].fix.contains("--now"));
+        assert!(judged(false, [own(), own(), Fact::Known(None)]).is_ready());
     }
 
     #[test]

@@ -11,6 +11,11 @@ findings! {
         "start a majority of the controllers: only then can they elect a leader, and after that masters"
         => "它不知道哪个 controller 是领导者；{all} 个 controller 中有 {answering} 个回答",
         "多数 controller 在运行才能选出领导者，然后才能选出主节点";
+    NO_FOLLOWER: "leaders-differ",
+        "it leads the controllers, but no other one follows it; a leader whose clock was set back sends no heartbeats",
+        "if this stays, run `rocketmq-agent restart INSTANCE --now` on its host"
+        => "它是 controller 的领导者，但没有其他 controller 跟随它；时钟被调回的领导者不再发送心跳",
+        "如果一直如此，在它的主机上运行 `rocketmq-agent restart INSTANCE --now`";
     LEADERS_DIFFER: "leaders-differ",
         "the controllers name different leaders: {named}",
         "wait some seconds; if it stays, check that the controllers reach each other"
