@@ -2,7 +2,7 @@
 
 use crate::{
     bring_up,
-    commit_logs::{GROUPS, all_logs_agree},
+    commit_logs::{GROUPS, Log, all_logs_agree},
     failover,
     joining::has_little_memory,
     lab::Lab,
@@ -20,7 +20,8 @@ use rocketmq_agent::rocketmq::remoting::{Broker, OutgoingMessage, SendStatus};
 use rocketmq_agent_domain::{placement::place, runtime::quorum, topology, vocabulary::Role};
 use std::{
     collections::BTreeSet,
-    fs,
+    fs::{self, File},
+    os::unix::fs::FileExt,
     time::{Duration, Instant},
 };
 
@@ -47,6 +48,7 @@ pub fn suites() -> Vec<Suite<Lab>> {
             claims: claims![Lab:
                 failover::init_sets_up_two_hosts_and_a_witness,
                 failover::an_import_places_what_runs,
+                failover::a_member_that_rejoins_repairs_a_damaged_master,
                 failover::the_members_follow_again_after_a_blackout,
                 failover::a_member_on_another_branch_can_be_promoted,
                 failover::a_member_is_resynced_and_a_host_is_drained,
@@ -168,6 +170,25 @@ pub fn an_import_places_what_runs(lab: &mut Lab) {
         (brokers, placement.controllers, placement.namesrvs)
     };
     assert_eq!(seats("root/imported.toml"), seats(FILE));
+}
+
+/// The damage looks like a fork, behind which the member would cut its good copy off.
+pub fn a_member_that_rejoins_repairs_a_damaged_master(lab: &mut Lab) {
+    const FIRST_BODY: u64 = 88;
+    let (clients, group) = (Workload::start(lab, "damaged"), GROUPS[0]);
+    let hosts = [lab.master_of(group), lab.in_role(group, Role::Slave)[0]];
+    let file = |host| File::options().read(true).write(true).open(&Log::new(lab, host, group).files()[0].1).unwrap();
+    let read = |host| {
+        let mut byte = [0];
+        file(host).read_exact_at(&mut byte, FIRST_BODY).unwrap();
+        byte[0]
+    };
+    let (good, pid) = (read(hosts[1]), lab.instance(hosts[1], group).unwrap().pid);
+    file(hosts[0]).write_all_at(&[!good], FIRST_BODY).unwrap();
+    lab.host(hosts[1]).ok(&["systemctl", "kill", "--signal=KILL", &format!("rocketmq-{group}")]);
+    until(LONG, "it runs again", || lab.instance(hosts[1], group).is_ok_and(|it| it.is_ready() && it.pid != pid));
+    assert_eq!(hosts.map(read), [good; 2]);
+    all_is_well(lab, clients);
 }
 
 /// No controller sees the masters end.

@@ -3,24 +3,31 @@
 //!
 //! A member with controllers also needs a new permit after a crash, because its group may have elected another master.
 
-use super::{Admission, PERMIT};
+use super::{Admission, PERMIT, seeker::Seeker};
 use crate::{
     config::inventory::Inventory,
     host::{clock, unprivileged},
     scrub::Scrubber,
-    store::commit_log::{Bounds, Files},
+    store::commit_log::{self, Bounds, Files},
     supervise,
-    sync::AddressBook,
+    sync::{AddressBook, PairError, RemoteLog},
 };
 use rocketmq_agent_domain::{
     admission::Pending,
     desired::Instance,
+    rocketmq::commit_log::{Frame, frame, is_one_message},
     vocabulary::{HostName, InstanceName, Timestamp},
 };
-use std::{fs, time::Duration};
+use std::{
+    fs,
+    time::{Duration, Instant},
+};
+use tokio::time::sleep;
 
 /// For this long after its grant, a permit stands for a log that was just checked.
 const CHECKED: Duration = Duration::from_secs(10);
+/// The time that a master gets to scrub one file.
+const REPAIR: Duration = Duration::from_secs(90);
 
 impl Admission {
     /// Returns the time of an instance's permit, if it is older than `age` and the log must be compared again.
@@ -72,11 +79,35 @@ impl Admission {
         let has_log = self.log_of(&instance.launch).is_some() && !self.is_to_resync(name);
         let Some(mut scrubber) = self.scrubber(inventory, instance)?.filter(|_| has_log) else { return Ok(None) };
         let left = scrubber.before_start().await?;
-        Ok(left.first().map(|first| Pending {
-            cause: first.cause(name, false, left.len() - 1),
-            end: None,
-            lacks: false,
-        }))
+        Ok(left.first().map(|first| Pending { cause: first.cause(name, left.len() - 1), end: None, lacks: false }))
+    }
+
+    /// Gives damage at `offset` time to be repaired, before a slave cuts its log there and copies its master's. Returns
+    /// whether both have the same message there now.
+    pub(super) async fn mend_before_cut(
+        &self,
+        seeker: &Seeker<'_>,
+        master: &RemoteLog,
+        offset: u64,
+    ) -> Result<bool, PairError> {
+        let mut began = None;
+        loop {
+            let (own, theirs) = (commit_log::at(&seeker.log, offset).await?, commit_log::at(master, offset).await?);
+            let Some(own) = frame(&own, offset).size().and_then(|size| own.get(..size as usize)) else {
+                return Ok(false);
+            };
+            let is_damage = frame(&theirs, offset) == Frame::Broken
+                || theirs.get(..own.len()).is_some_and(|theirs| is_one_message(offset, own, theirs));
+            match began {
+                _ if theirs.starts_with(own) => return Ok(began.is_some()),
+                None if is_damage => {
+                    self.scrub_at(seeker.instance, seeker.partner, offset).await;
+                    began = Some(Instant::now());
+                }
+                Some(began) if began.elapsed() < REPAIR => sleep(Duration::from_secs(1)).await,
+                _ => return Ok(false),
+            }
+        }
     }
 
     /// Scrubs the file in which a stopped member differs from another one, and asks that one to do the same. Returns

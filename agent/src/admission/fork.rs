@@ -18,7 +18,7 @@ use crate::{
 };
 use rocketmq_agent_domain::{
     admission::{
-        Grounds, SetAside,
+        Grounds, Pending, SetAside, finding,
         offsets::{Offsets, furthest},
         rewind::Rewind,
     },
@@ -94,6 +94,10 @@ impl Admission {
         redelivery: Redelivery,
     ) -> Result<Attempt, PairError> {
         let (name, from) = (&seeker.launch.instance, lost.start);
+        if from < other.end && self.mend_before_cut(seeker, log, from).await? {
+            let cause = finding::COMPARING.with(&[("host", seeker.partner)]);
+            return Ok(Attempt::Waits(Pending { cause, end: Some(lost.end), lacks: false }));
+        }
         let promoted_at = match redelivery {
             Redelivery::All => None,
             Redelivery::After(at) => Some(at.unwrap_or(Timestamp(u64::MAX))),

@@ -5,7 +5,7 @@ use crate::{
     config::{inventory::Inventory, settings::Settings},
     host::accounts,
     scrub::{Orders, Outcome, Scrubber},
-    store::scrub::{has_log, is_elected},
+    store::scrub::has_log,
     sync::AddressBook,
 };
 use anyhow::{Context, ensure};
@@ -88,13 +88,6 @@ impl Scrub {
         }
         for launch in all {
             let name = &launch.instance;
-            ensure!(
-                !(self.accept_loss && is_elected(launch)),
-                text!(
-                    "{name} can copy its log from another member: docs/recover/damaged-log.md",
-                    "{name} 可以从另一个成员复制日志：docs/recover/damaged-log.md"
-                )
-            );
             if let Some(host) = self.take_from.as_ref().filter(|host| !launch.partners.contains(host)) {
                 anyhow::bail!(text!("{name} does not replicate with {host}", "{name} 不与 {host} 复制"));
             }
@@ -156,7 +149,7 @@ fn show(launch: &Launch, scrubber: &Scrubber, outcome: &Outcome) -> io::Result<(
         }
         count => text!("{name}: checked {size}; damaged ranges: {count}", "{name}：已检查 {size}；损坏 {count} 处"),
     })?;
-    let left = outcome.left.iter().map(|it| it.cause(name, is_elected(launch), 0));
+    let left = outcome.left.iter().map(|it| it.cause(name, 0));
     let causes = outcome.repaired.iter().map(Damage::repaired).chain(outcome.lost.iter().map(|it| lost(it, 0)));
     for cause in causes.chain(left) {
         say(format_args!("  {}\n    {}", cause.what, cause.fix))?;

@@ -2,11 +2,7 @@
 
 use super::{mark, notes::Note};
 use crate::host::clock;
-use rocketmq_agent_domain::{
-    desired::launch::{Launch, StoreFormat},
-    scrub::Record,
-    vocabulary::Cause,
-};
+use rocketmq_agent_domain::{desired::launch::Launch, scrub::Record, vocabulary::Cause};
 
 /// Returns whether a broker was ever started on an instance's store.
 pub fn has_log(launch: &Launch) -> bool {
@@ -28,12 +24,8 @@ pub fn suspect(launch: &Launch) -> Note<u64> {
     Note::new(&launch.directory, "scrub-suspect")
 }
 
-pub fn is_elected(launch: &Launch) -> bool {
-    launch.store.as_ref().is_some_and(|store| store.format != StoreFormat::Plain)
-}
-
 /// Returns the warnings for an instance's report.
 pub fn warnings(launch: &Launch) -> Vec<Cause> {
-    let of_store = |_| record(launch).warnings(&launch.instance, is_elected(launch), clock::now());
+    let of_store = |_| record(launch).warnings(&launch.instance, clock::now());
     launch.store.as_ref().map(of_store).unwrap_or_default()
 }

@@ -32,7 +32,8 @@ const STALE: Duration = Duration::from_secs(8);
 /// Hand-written units have nobody to wait for.
 const RECOVERY_BY_HAND: Duration = Duration::from_secs(100);
 /// Findings that leave the cluster ready although it is not whole.
-const UNFINISHED: [&str; 5] = ["resending", "messages-set-aside", "sync-lowered", "drained", "half-converted"];
+const UNFINISHED: [&str; 6] =
+    ["log-damaged", "resending", "messages-set-aside", "sync-lowered", "drained", "half-converted"];
 
 /// A cluster under load.
 pub struct Run<'l> {

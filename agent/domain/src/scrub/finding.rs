@@ -8,11 +8,6 @@ findings! {
         "‹if {host} is down, start it: the agent then repairs from there. ›If no copy is left, give up only the damaged messages: `rocketmq-agent scrub {instance} --accept-loss`"
         => "它的 commit log 从偏移 {offset} 起有 {size} 无法读取（{kind}）‹，另有 {more} 处›；没有修复‹：{why}›",
         "‹如果 {host} 停机，请启动它：agent 随后会从那里修复。›如果没有别的副本，只放弃损坏的消息：`rocketmq-agent scrub {instance} --accept-loss`";
-    DAMAGED_ELECTED: "log-damaged",
-        "{size} of its commit log from offset {offset} on cannot be read ({kind})‹, and {more} more ranges›; the agent does not repair logs in mode controller",
-        "let it copy the log from another member: docs/recover/damaged-log.md"
-        => "它的 commit log 从偏移 {offset} 起有 {size} 无法读取（{kind}）‹，另有 {more} 处›；agent 不修复 controller 模式下的日志",
-        "让它从另一个成员复制日志：docs/recover/damaged-log.md";
     DIFFERS: "log-differs",
         "its message at offset {offset} differs from the copy on host {host}‹, and so do {more} more›; no checksum shows which copy is right, so nothing was changed",
         "run `rocketmq-agent scrub {instance}` on {host}, then here. If this stays, and the copy on {host} is right: `rocketmq-agent scrub {instance} --take-from {host}`"

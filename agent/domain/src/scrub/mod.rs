@@ -66,10 +66,9 @@ impl Damage {
     }
 
     /// Returns the finding for damage that is left. `more` counts the log's other damaged ranges.
-    pub fn cause(&self, instance: &InstanceName, is_elected: bool, more: usize) -> Cause {
+    pub fn cause(&self, instance: &InstanceName, more: usize) -> Cause {
         let found = match self.kind {
             Kind::Differs => finding::DIFFERS,
-            _ if is_elected => finding::DAMAGED_ELECTED,
             _ => finding::DAMAGED,
         };
         found.with_known(&[
@@ -147,9 +146,9 @@ impl Record {
     }
 
     /// Returns the warnings for an instance's report.
-    pub fn warnings(&self, instance: &InstanceName, is_elected: bool, now: Timestamp) -> Vec<Cause> {
+    pub fn warnings(&self, instance: &InstanceName, now: Timestamp) -> Vec<Cause> {
         let (differs, broken): (Vec<_>, Vec<_>) = self.damage.iter().partition(|it| it.kind == Kind::Differs);
-        let first = |all: Vec<&Damage>| Some(all.first()?.cause(instance, is_elected, all.len() - 1));
+        let first = |all: Vec<&Damage>| Some(all.first()?.cause(instance, all.len() - 1));
         let repaired = self.repaired.as_ref().filter(|(at, _)| now.since(*at) <= SHOWN);
         let all = [
             first(broken),
@@ -217,7 +216,7 @@ mod tests {
     #[test]
     fn damage_is_reported_until_its_range_is_found_whole_or_is_deleted() {
         let instance = "broker-a".parse().unwrap();
-        let said = |record: &Record| record.warnings(&instance, false, Timestamp(0));
+        let said = |record: &Record| record.warnings(&instance, Timestamp(0));
         let mut record = Record::default();
         record.take_in(&(0..900), &[Damage::new(Kind::Broken, 100..200), Damage::new(Kind::Cut, 700..900)]);
         assert_eq!((said(&record)[0].id.as_str(), said(&record).len()), ("log-damaged", 1));
