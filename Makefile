@@ -186,7 +186,7 @@ more: hosts-tools released arm64 $(MORE_CLIENTS) $(GO_CLIENT) ## Clusters and ho
 	@$(MAKE) --no-print-directory page
 	cargo test --test cluster -- --more $(if $(RESUME),--resume)
 	tests/hosts/run.sh --more $(if $(RESUME),--resume)
-	for name in elected unwatched convert; do \
+	for name in elected unwatched clocks convert; do \
 		MODE=witness SHRINK=0 SCHEDULE=tests/hosts/campaign/$$name.schedule tests/hosts/run.sh --campaign; done
 	MODE=single SHRINK=0 SCHEDULE=tests/hosts/campaign/each.schedule tests/hosts/run.sh --campaign
 
