@@ -88,6 +88,16 @@ fn a_failed_disk_excuses_only_the_sends_before_the_fence() {
 }
 
 #[test]
+fn a_stored_half_message_may_wait_only_for_a_clock_that_was_ahead() {
+    let step =
+        |by| format!("1500 BEGIN clock-step vm1 {by}\n2500 END clock-step vm1 {by}\n2600 OK c-commit-7 broker-a 1 0\n");
+    let half = "900000 HALF c-commit-7";
+    assert_eq!(broken(&(step(3600) + half)), []);
+    assert_eq!(broken(&(step(90) + half)), [NothingLost]);
+    assert_eq!(broken(&step(3600)), [NothingLost]);
+}
+
+#[test]
 fn two_power_losses_excuse_only_the_last_instant() {
     assert_eq!(broken(&format!("{LOST}2300 BEGIN blackout vm2")), []);
     assert_eq!(broken(&format!("{LOST}9000 BEGIN blackout vm2")), [NothingLost]);

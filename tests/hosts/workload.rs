@@ -135,7 +135,16 @@ impl Workload {
 
     /// Returns a line with the topic and the body of each message that the masters store.
     pub fn stored(&mut self) -> String {
-        self.tell("audit");
+        self.read_masters("audit")
+    }
+
+    /// Returns the same for the half messages of transactions.
+    pub fn halves(&mut self) -> String {
+        self.read_masters("halves")
+    }
+
+    fn read_masters(&mut self, command: &str) -> String {
+        self.tell(command);
         String::from_utf8_lossy(&fs::read(self.path.with_extension("workload.stored")).unwrap()).into_owned()
     }
 }

@@ -24,6 +24,7 @@
 //   orderly                adds an orderly consumer of the topic Ordered
 //   stop, start            the consumer
 //   audit                  reads all queues of the masters, and writes a line TOPIC BODY for each message to LOG.stored
+//   halves                 does the same for the half messages of transactions
 
 import java.io.PrintStream;
 import java.net.InetSocketAddress;
@@ -124,7 +125,8 @@ public final class Workload {
             case "orderly": startOrderlyConsumer(); break;
             case "start": startConsumer(); break;
             case "stop": consumer.shutdown(); break;
-            case "audit": audit(); break;
+            case "audit": audit(MIXED, ORDERED, RETRIES); break;
+            case "halves": audit("RMQ_SYS_TRANS_HALF_TOPIC"); break;
             default: throw new IllegalArgumentException("no such command");
         }
     }
@@ -324,14 +326,14 @@ public final class Workload {
     }
 
     @SuppressWarnings("deprecation") // The one consumer that can be told which member of a group to read from.
-    private void audit() throws Exception {
+    private void audit(String... topics) throws Exception {
         var reader = new DefaultMQPullConsumer("Auditor", signer);
         reader.setNamesrvAddr(namesrvs);
         reader.setInstanceName("audit-" + System.nanoTime());
         reader.start();
         try (var stored = new PrintStream(logFile + ".stored", StandardCharsets.UTF_8)) {
             reader.getDefaultMQPullConsumerImpl().getPullAPIWrapper().setConnectBrokerByUser(true);
-            for (String topic : List.of(MIXED, ORDERED, RETRIES)) {
+            for (String topic : topics) {
                 for (var queue : reader.fetchSubscribeMessageQueues(topic)) {
                     read(reader, queue, stored);
                 }

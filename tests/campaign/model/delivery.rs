@@ -11,6 +11,8 @@ use std::collections::{HashMap, HashSet};
 const INSTANT: Millis = 1000;
 /// A page cache holds a message for at most this long.
 const CACHED: Millis = 60_000;
+/// A broker checks an open transaction within this time.
+const CHECKED: Millis = 120_000;
 /// The agent fences a broker within this time after its disk fails.
 const FENCED: Millis = 8000;
 /// The findings with which an agent says that a master's messages have one copy.
@@ -62,6 +64,7 @@ impl Delivery {
             match stored.contains(send.body) {
                 true => (!got).then_some(Fate::Skipped),
                 false if got && has_expired(history, send) => None,
+                false if !got && waits_for_clock(history, send) => None,
                 false if names_a_file && history.aside.contains(send.body) => Some(Fate::SetAside),
                 false if is_excluded(history, send, promise) => Some(Fate::LostAsStated),
                 false => Some(Fate::Lost),
@@ -104,6 +107,14 @@ fn has_expired(history: &History, send: &Send) -> bool {
         (None, _) if send.group == Some("unknown") => history.logs.values().any(|(start, _)| *start > 0),
         (None, _) => !history.logs.is_empty(),
     }
+}
+
+/// Returns whether a transaction is not due yet. A broker checks none behind a half message from the future (5.5.0
+/// `TransactionalMessageServiceImpl.check`).
+fn waits_for_clock(history: &History, send: &Send) -> bool {
+    let ahead = |it: &Span| it.words.rsplit(' ').next().and_then(|seconds| seconds.parse::<Millis>().ok());
+    let mut steps = history.spans().filter(|it| it.action == Action::ClockStep && it.from <= send.at + CHECKED);
+    history.halves.contains(send.body) && steps.any(|it| ahead(it).is_some_and(|by| history.end < it.to + by * 1000))
 }
 
 /// Returns whether a step that came after the send takes its message out of the promise.

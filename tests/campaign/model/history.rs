@@ -11,6 +11,7 @@
 //! | `MEMBER HOST IP GROUP TIMELINE ID…` | what it says of one of its brokers, with the ids of its findings |
 //! | `LOG GROUP START [DIFFERENCE]` | at the end: where the master's log starts, and how the members' logs differ |
 //! | `STORED BODY`, `ASIDE BODY` | at the end: a master or a set-aside file has this message |
+//! | `HALF BODY` | at the end: a master has the half message of this transaction |
 
 use super::schedule::Action;
 use std::collections::{BTreeMap, HashMap, HashSet};
@@ -103,6 +104,7 @@ pub struct History<'h> {
     /// `None` if the masters could not be read.
     pub stored: Option<HashSet<&'h str>>,
     pub aside: HashSet<&'h str>,
+    pub halves: HashSet<&'h str>,
     pub end: Millis,
 }
 
@@ -153,6 +155,7 @@ impl<'h> History<'h> {
             }
             "LOG" => drop(self.logs.insert(first, (word(more).0.parse().ok()?, word(more).1))),
             "STORED" => drop(self.stored.get_or_insert_default().insert(rest)),
+            "HALF" => drop(self.halves.insert(rest)),
             "ASIDE" => drop(self.aside.insert(rest)),
             "EPISODE" => self.episodes.push(Episode { from: at, to: at, ..Episode::default() }),
             _ => self.episodes.last_mut()?.add(at, event, rest)?,

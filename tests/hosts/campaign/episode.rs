@@ -238,6 +238,10 @@ impl<'l> Run<'l> {
             let stored = self.clients.stored();
             let bodies = stored.lines().filter(|it| !it.starts_with("%RETRY%")).filter_map(|it| it.split_once(' '));
             ends.extend(bodies.map(|(_, body)| format!("{now} STORED {body}\n")));
+            if self.clients.ledger().undelivered().any(|body| kind(body) == "commit") {
+                let halves = self.clients.halves();
+                ends.extend(halves.lines().filter_map(|it| Some(format!("{now} HALF {}\n", it.split_once(' ')?.1))));
+            }
             ends.extend(set_aside(self.lab).iter().map(|body| format!("{now} ASIDE {body}\n")));
             ends.extend(self.groups.iter().map(|group| format!("{now} LOG {group} {}\n", self.compare(group))));
         } else {
