@@ -262,3 +262,12 @@ fn the_page_and_the_table_show_what_a_fault_cost() {
     let tables = table::tables(&table::costs(&history, &judgement, &Cost::default()));
     assert!(tables.contains("| power-loss | 1 | 1 | 0 | 0 | 1 | 7 | `group promote`, repair by hand |"), "{tables}");
 }
+
+#[test]
+fn a_power_loss_pays_for_what_was_sent_just_before_its_episode() {
+    let steps = "1100 BEGIN kill vm1 agent\n1200 CALM\n2250 WHOLE\n2260 EPISODE\n2300 BEGIN power-loss vm1";
+    let text = format!("{SOUND}{LOST}{steps}");
+    let history = History::parse(&text).unwrap();
+    let costs = table::costs(&history, &judge(&history, Promise::PageCache), &Cost::default());
+    assert_eq!([costs[0].lost, costs[1].lost], [0, 1]);
+}

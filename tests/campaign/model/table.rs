@@ -53,12 +53,21 @@ pub fn summary(history: &History, Judgement { delivery, findings }: &Judgement) 
     )
 }
 
+/// Returns the episode that lost a message. A lost page cache takes what was sent at the calm end of the one before.
+fn culprit(history: &History, sent: Millis) -> usize {
+    let own = history.episode_at(sent);
+    let is_calm = history.episodes.get(own).and_then(|it| it.calm).is_some_and(|calm| calm < sent);
+    let mut next = history.episodes.iter().skip(own + 1).take(1).flat_map(|it| &it.spans);
+    own + usize::from(is_calm && next.any(|it| it.action.loses_page_cache()))
+}
+
 /// Returns the cost of each episode. `run` has what they share.
 pub fn costs(history: &History, Judgement { delivery, findings }: &Judgement, run: &Cost) -> Vec<Cost> {
     let cost = |(number, episode): (usize, &Episode)| {
         let is_its = |at: &Millis| history.episode_at(*at) == number;
-        let fates =
-            |wanted: &[Fate]| delivery.fates.iter().filter(|it| is_its(&it.0) && wanted.contains(&it.2)).count();
+        let fates = |wanted: &[Fate]| {
+            delivery.fates.iter().filter(|it| culprit(history, it.0) == number && wanted.contains(&it.2)).count()
+        };
         let sends = history.sends_between(episode.from, episode.to);
         let acknowledged = sends.iter().filter(|it| it.group.is_some()).map(|it| it.at);
         let times: Vec<Millis> = [episode.from].into_iter().chain(acknowledged).chain([episode.to]).collect();
