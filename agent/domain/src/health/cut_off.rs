@@ -1,10 +1,10 @@
 //! Decides when a master must stop taking sends because its host is cut off.
 
-use super::{durability::Running, facts::BrokerFacts};
-use crate::{
-    desired::{ExpectedBroker, send_fence},
-    vocabulary::Fact,
+use super::{
+    durability::Running,
+    facts::{BrokerFacts, MemberFacts},
 };
+use crate::desired::{ExpectedBroker, send_fence};
 use std::time::Duration;
 
 /// How long a master is cut off before it refuses sends. A promoted slave refuses them for much longer.
@@ -30,7 +30,7 @@ impl CutOff {
         facts: &BrokerFacts,
         is_in_minority: bool,
     ) -> bool {
-        if let Some(Fact::Known(sync)) = facts.members.as_ref().and_then(|members| members.sync.as_ref()) {
+        if let Some(sync) = facts.members.as_ref().and_then(MemberFacts::state) {
             self.waits_for_members = sync.in_sync.len() > 1;
         }
         let is_cut_off = match &facts.members {
