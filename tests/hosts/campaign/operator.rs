@@ -38,7 +38,7 @@ impl Operator {
         let Terminal { host, command, .. } = self.terminal.take().unwrap();
         let status = status.map_or("killed".to_owned(), |code| code.to_string());
         println!("    {host}: {command} -> {status}: {}", screen.lines().last().unwrap_or_default());
-        if status != "0" && screen.contains("--accept-loss") && !command.contains("--accept-loss") {
+        if matches!(&*status, "1" | "2") && screen.contains("--accept-loss") && !command.contains("--accept-loss") {
             self.terminal = Terminal::type_on(lab.host(host), &format!("{command} --accept-loss"), WAIT);
         } else {
             recorder.note(&format!("TYPED {host} {status} {command}"));
