@@ -206,11 +206,11 @@ impl Shape {
         Step { at, lasts, action, host: (*host).to_owned(), target: target.to_owned() }
     }
 
-    /// Draws up to six faults, of which at most three overlap, and often an operation.
+    /// Draws up to eight faults, of which at most three overlap, and often an operation.
     fn episode(&self, random: &mut Rng) -> Vec<Step> {
         let mut steps = Vec::from_iter(random.bool().then(|| self.step(random, &OPERATIONS)));
-        let wanted = steps.len() + random.usize(2..=6);
-        for _ in 0..20 {
+        let wanted = steps.len() + random.usize(4..=8);
+        for _ in 0..40 {
             let new = self.step(random, &FAULTS);
             let overlaps =
                 |it: &&Step| it.action.is_fault() && it.at <= new.at + new.lasts && new.at <= it.at + it.lasts;

@@ -20,6 +20,9 @@ pub const MODES: [&str; 8] =
     ["2m-2s-sync", "strict", "2m-2s-async", "multi-master", "single", "controller", "witness", "dledger"];
 /// With files of this size, a run has sealed files to damage.
 const SMALL_FILES: &str = "mappedFileSizeCommitLog = 1048576";
+/// JVMs start hundreds of times in a run. These options nearly halve the CPU time of a start.
+const CHEAP_STARTS: &str =
+    r#"java_options = ["-XX:-AlwaysPreTouch", "-XX:+UseTransparentHugePages", "-Xverify:none", "#;
 
 /// A kind of cluster.
 pub struct Cluster {
@@ -113,6 +116,7 @@ impl Cluster {
         if self.has_small_files {
             lab = lab.with_key(SMALL_FILES);
         }
+        lab = lab.edited(|file| file.replace("java_options = [", CHEAP_STARTS));
         self.release.iter().fold(lab, |lab, commit| lab.of_release(commit))
     }
 
