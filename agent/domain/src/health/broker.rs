@@ -49,7 +49,7 @@ pub(super) fn judge_broker(
     report.figures = runtime.figures.clone();
     report.disk_full_in = runtime.filling.map(|filling| filling.minutes * 60);
     disk::judge_disk(runtime, findings);
-    pressure::judge_pressure(runtime, findings);
+    pressure::judge_pressure(runtime, facts.config.known(), findings);
     match report.role {
         Role::Slave => findings.reasons.extend(topics::not_copied(&facts.missing_topics)),
         _ => findings.warnings.extend(topics::missing_of_master(&facts.missing_topics)),

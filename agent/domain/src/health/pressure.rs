@@ -2,9 +2,10 @@
 //! its clients see `broker busy` (4.7.0-5.5.0: `BrokerFastFailure`, `DefaultMessageStore.isOSPageCacheBusy`).
 
 use super::{Findings, facts::Runtime, finding};
-use std::time::Duration;
+use crate::rocketmq::online::OnlineKey;
+use std::{collections::BTreeMap, time::Duration};
 
-/// A broker refuses a send that has waited this long (waitTimeMillsInSendQueue).
+/// A broker refuses a send that has waited this long, unless it has another waitTimeMillsInSendQueue.
 const SEND_WAIT: Duration = Duration::from_millis(200);
 /// A broker refuses a pull that has waited this long (waitTimeMillsInPullQueue).
 const PULL_WAIT: Duration = Duration::from_secs(5);
@@ -23,12 +24,14 @@ pub(super) fn judge_timer(runtime: &Runtime, findings: &mut Findings) {
     }
 }
 
-pub(super) fn judge_pressure(runtime: &Runtime, findings: &mut Findings) {
+pub(super) fn judge_pressure(runtime: &Runtime, config: Option<&BTreeMap<String, String>>, findings: &mut Findings) {
     if let Some(lock) = runtime.page_cache_lock.filter(|lock| *lock >= STORE) {
         let (ms, limit) = (lock.as_millis(), STORE.as_millis());
         findings.warnings.push(finding::PAGE_CACHE_BUSY.with(&[("ms", &ms), ("limit", &limit)]));
     }
-    for (word, wait, limit) in [("send", runtime.send_wait, SEND_WAIT), ("pull", runtime.pull_wait, PULL_WAIT)] {
+    let own = config.and_then(|it| it.get(OnlineKey::WaitTimeMillsInSendQueue.name())?.parse().ok());
+    let send_limit = own.map_or(SEND_WAIT, Duration::from_millis);
+    for (word, wait, limit) in [("send", runtime.send_wait, send_limit), ("pull", runtime.pull_wait, PULL_WAIT)] {
         if let Some(wait) = wait.filter(|wait| *wait >= limit) {
             let (ms, limit) = (wait.as_millis(), limit.as_millis());
             findings.warnings.push(finding::QUEUE_WAITS.with(&[("word", &word), ("ms", &ms), ("limit", &limit)]));
@@ -44,7 +47,7 @@ mod tests {
         let mut findings = Findings::default();
         let [page_cache_lock, send_wait, pull_wait] =
             [page_cache_lock, send_wait, pull_wait].map(|ms| Some(Duration::from_millis(ms)));
-        judge_pressure(&Runtime { page_cache_lock, send_wait, pull_wait, ..Runtime::default() }, &mut findings);
+        judge_pressure(&Runtime { page_cache_lock, send_wait, pull_wait, ..Runtime::default() }, None, &mut findings);
         assert!(findings.reasons.is_empty());
         findings.warnings.into_iter().map(|cause| cause.what.into()).collect()
     }
@@ -58,9 +61,19 @@ mod tests {
     }
 
     #[test]
+    fn a_send_may_wait_as_long_as_its_broker_allows() {
+        let config = BTreeMap::from([("waitTimeMillsInSendQueue".to_owned(), "1000".to_owned())]);
+        for (ms, warnings) in [(999, 0), (1000, 1)] {
+            let (mut findings, send_wait) = (Findings::default(), Some(Duration::from_millis(ms)));
+            judge_pressure(&Runtime { send_wait, ..Runtime::default() }, Some(&config), &mut findings);
+            assert_eq!(findings.warnings.len(), warnings);
+        }
+    }
+
+    #[test]
     fn what_the_broker_does_not_say_is_no_pressure() {
         let mut findings = Findings::default();
-        judge_pressure(&Runtime::default(), &mut findings);
+        judge_pressure(&Runtime::default(), None, &mut findings);
         assert!(findings.warnings.is_empty());
     }
 }
