@@ -14,7 +14,7 @@ use crate::{
 };
 use rocketmq_agent_domain::{
     cluster_file::choices::SyncPolicy,
-    health::cluster::ClusterReport,
+    health::{cluster::ClusterReport, report::InstanceReport},
     language::Text,
     operations::{
         membership::{Operation, promotions},
@@ -23,7 +23,7 @@ use rocketmq_agent_domain::{
         step::Edit,
         waiver::Waived,
     },
-    placement::timeline::Heirs,
+    placement::{Placement, timeline::Heirs},
     register::document::{
         Document,
         intent::{Aim, Intent, Move},
@@ -71,8 +71,12 @@ impl How {
     }
 }
 
-fn leads(report: &ClusterReport, (group, host): &Move) -> bool {
-    report.instance(group.as_str(), host).is_some_and(|it| it.role == Role::Master && it.answers)
+/// A report has the new role while the slave's process still stops, and that process still answers.
+fn leads(placement: &Placement, report: &ClusterReport, (group, host): &Move) -> bool {
+    let is_current = |it: &InstanceReport| {
+        it.timeline.is_none_or(|own| placement.timelines.get(group).is_none_or(|it| it.number <= own))
+    };
+    report.instance(group.as_str(), host).is_some_and(|it| it.role == Role::Master && it.answers && is_current(it))
 }
 
 impl Committed {
@@ -189,7 +193,10 @@ impl Committed {
 
     pub(super) async fn until_promoted(&self, moves: &[Move]) -> anyhow::Result<ExitCode> {
         for next @ (group, host) in moves {
-            self.watch(&format!("promote-{group}"), |sight| Ok(Verdict::over_if(leads(&sight.report, next)))).await?;
+            self.watch(&format!("promote-{group}"), |sight| {
+                Ok(Verdict::over_if(leads(self.document().placement(), &sight.report, next)))
+            })
+            .await?;
             say(text!("{group}: {host} is its master", "{group}：{host} 是它的主节点"))?;
         }
         Ok(exit_code::code(exit_code::OK))
