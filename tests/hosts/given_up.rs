@@ -30,12 +30,14 @@ pub fn limits_of_the_brokers_hold_at_once_and_restart_nothing(lab: &mut Lab) {
 /// Its slave has the messages. systemd starts the unit again at once, but the unit waits.
 pub fn a_master_whose_store_was_deleted_does_not_start_on_an_empty_one(lab: &mut Lab) {
     let vm = &lab.vms[0];
-    let pid = lab.pid("vm1", "broker-a");
+    let [pid, slave] = ["vm1", "vm2"].map(|host| lab.pid(host, "broker-a"));
     vm.ok(&["rm", "-rf", "/var/lib/rocketmq/broker-a/store"]);
     vm.signal(pid, "KILL");
     lab.until_reason("vm1", "broker-a", "master-empty");
     vm.ok(&["rocketmq-agent", "group", "promote", "broker-a", "--yes", "--accept-loss", "-m", "its disk is lost"]);
+    assert_ne!(lab.pid("vm2", "broker-a"), slave, "the command ended while the slave's process ran");
     lab.until_ready();
+    assert!(!lab.instance("vm1", "broker-a").unwrap().restart_pending, "it started from the unit of a master");
     assert_eq!(lab.master_of("broker-a"), "vm2");
 }
 

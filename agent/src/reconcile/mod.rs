@@ -228,15 +228,20 @@ impl<S: Supervisor> Reconciler<S> {
         }
     }
 
-    /// Lets others, such as systemd, restart running instances with the files rendered for them by now. Prevents that
-    /// for instances that are no longer wanted.
+    /// Lets others, such as systemd, start running and waiting instances with the files rendered for them by now.
+    /// Prevents that for instances that are no longer wanted.
     async fn keep(&self, desired: &Desired, observed: &Observed) {
         for instance in &desired.instances {
             (self.channels.alive)();
             let name = &instance.launch.instance;
-            if let Some(Fact::Known(ProcessState::Running { .. })) = observed.processes.get(name)
-                && let Err(error) = self.supervisor.keep(&instance.launch).await
-            {
+            let outcome = match observed.processes.get(name).and_then(Fact::known) {
+                Some(ProcessState::Running { .. }) => self.supervisor.keep(&instance.launch).await,
+                Some(ProcessState::Stopped { backing_off: true, .. }) => {
+                    self.supervisor.update_start(&instance.launch).await
+                }
+                _ => Ok(()),
+            };
+            if let Err(error) = outcome {
                 warn!(instance = %name, "{name}: {:#}", anyhow::Error::from(error));
             }
         }

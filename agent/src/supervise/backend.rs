@@ -93,6 +93,13 @@ impl Supervisor for Backend {
         }
     }
 
+    async fn update_start(&self, launch: &Launch) -> Result<(), SupervisorError> {
+        match self {
+            Backend::Embedded(embedded) => embedded.update_start(launch).await,
+            Backend::Systemd(systemd) => systemd.update_start(launch).await,
+        }
+    }
+
     fn wants(&self, launch: &Launch) {
         match self {
             Backend::Embedded(embedded) => embedded.wants(launch),

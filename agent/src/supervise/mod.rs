@@ -166,6 +166,12 @@ pub trait Supervisor {
         async { Ok(()) }
     }
 
+    /// Gives this launch to a start that still waits for its permit. A promotion can change its role meanwhile.
+    fn update_start(&self, launch: &Launch) -> impl Future<Output = Result<(), SupervisorError>> + Send {
+        let _ = launch;
+        async { Ok(()) }
+    }
+
     /// Tells the supervisor which launch comes next. If another launch failed, even under an earlier agent, this one
     /// need not back off.
     fn wants(&self, launch: &Launch);

@@ -180,6 +180,20 @@ impl Supervisor for Systemd {
         Ok(())
     }
 
+    async fn update_start(&self, launch: &Launch) -> Result<(), SupervisorError> {
+        if self.shared.lock().get(&launch.instance).is_some_and(|record| record.launch == *launch) {
+            return Ok(());
+        }
+        let connection = self.shared.connection().await?;
+        let _turn = self.shared.turn.lock().await;
+        if self.shared.look(&connection, &launch.instance).await?.sub == "start-pre"
+            && units::keep(&self.shared, &manager(&connection).await?, launch).await?.is_ok()
+        {
+            self.amend(launch, |record| record.launch = launch.clone());
+        }
+        Ok(())
+    }
+
     fn wants(&self, launch: &Launch) {
         // A failure here shows up as an error when the instance is observed.
         let _ = self.shared.know(&launch.instance);
