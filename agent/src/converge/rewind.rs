@@ -12,6 +12,7 @@ use rocketmq_agent_domain::{
         rewind::{QueueForks, Reset, Rewind, queues},
     },
     desired::{ExpectedBroker, Instance},
+    rocketmq::topics::is_group_of_users,
     vocabulary::{Role, Timestamp},
 };
 use std::{
@@ -191,8 +192,11 @@ impl Master<'_> {
     /// Sets the offsets of one group in one topic. Returns whether its running consumers will follow.
     async fn reset(&self, resets: &[Reset], at: Timestamp) -> Result<bool, RemotingError> {
         for reset in resets {
+            // A reset pins an offset until the next pull. RocketMQ's own groups never pull: the check of transactions
+            // would begin there in every round, and commit them again (5.5.0 `ConsumerOffsetManager.queryOffset`).
+            let is_pinned = self.resets_itself && is_group_of_users(&reset.group);
             // The broker refuses an offset whose message has expired, and a topic or group that is gone.
-            if !self.resets_itself || !is_taken(self.broker.reset_queue(reset).await)? {
+            if !is_pinned || !is_taken(self.broker.reset_queue(reset).await)? {
                 is_taken(self.broker.set_offset(&reset.group, &reset.topic, reset.queue, reset.offset).await)?;
             }
         }

@@ -106,7 +106,8 @@ impl Rewind {
 
     /// Returns the offsets to set for the queues in `present`. A queue without a known fork is left out.
     ///
-    /// Users' groups are set even if their stored offset is right, because a running consumer holds its own.
+    /// Users' groups are set even if their stored offset is right, because a running consumer holds its own. RocketMQ's
+    /// own groups hold none, so once the order is applied, they pass the fork only by reading new messages.
     pub fn resets(&self, present: &Offsets, forks: &QueueForks) -> Vec<Reset> {
         let resets = queues(present).filter_map(|(topic, group, queue, stored)| {
             let fork = *forks.get(&(topic.to_owned(), queue))?;
@@ -114,7 +115,7 @@ impl Rewind {
             let ceiling = entry.and_then(|queues| queues.get(&queue)).copied().unwrap_or(stored);
             let (offset, was_beyond) = (stored.min(ceiling).min(fork), stored.max(ceiling) > fork);
             let reset = Reset { topic: topic.to_owned(), group: group.to_owned(), queue, offset, was_beyond };
-            (offset >= 0 && (was_beyond || is_group_of_users(group))).then_some(reset)
+            (offset >= 0 && (was_beyond && !self.is_applied || is_group_of_users(group))).then_some(reset)
         });
         resets.collect()
     }
@@ -164,6 +165,13 @@ mod tests {
     fn rocketmqs_own_groups_are_moved_only_from_behind_the_fork() {
         let own = |offset| table("T@CID_RMQ_SYS_TRANS", offset);
         assert_eq!([set(own(30), own(35), 40), set(own(50), own(50), 40)], [vec![], vec![40]]);
+    }
+
+    #[test]
+    fn the_check_of_transactions_may_pass_the_fork_of_an_applied_order() {
+        let own = |offset| table("T@CID_RMQ_SYS_TRANS", offset);
+        let applied = Rewind { is_applied: true, ..order(0, own(30)) };
+        assert_eq!(applied.resets(&own(50), &[(("T".to_owned(), 0), 40)].into()), []);
     }
 
     #[test]
