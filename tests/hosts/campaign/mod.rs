@@ -95,12 +95,13 @@ impl Campaign {
     /// Runs a schedule on a new cluster, and writes its history, page and logs into a folder. Returns what ran, and the
     /// first finding with its episode.
     fn run(&self, schedule: &Schedule, folder: &Path) -> (Schedule, Option<(Finding, usize)>) {
+        fs::create_dir_all(folder).unwrap();
         let mut lab = self.cluster.bring_up();
         let units = if self.cluster.is_by_hand { "hand-" } else { "rocketmq-" };
         let mut run = Run::start(&mut lab, &self.cluster.shape().groups, units, self.seed);
         let (began, mut done, mut is_whole) = (Instant::now(), Schedule::default(), true);
         for (steps, number) in schedule.0.iter().zip(1..) {
-            if !is_whole || began.elapsed() > self.time {
+            if !is_whole || began.elapsed() > self.time || folder.join("stop").exists() {
                 break;
             }
             println!("episode {number}, after {} s", began.elapsed().as_secs());
@@ -108,7 +109,6 @@ impl Campaign {
             done.0.push(steps.clone());
         }
         let text = run.finish(is_whole);
-        fs::create_dir_all(folder).unwrap();
         fs::write(folder.join("schedule"), format!("# SEED={}\n{done}", self.seed)).unwrap();
         fs::write(folder.join("history"), &text).unwrap();
         keep_logs(&lab, folder);
