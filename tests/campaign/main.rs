@@ -52,6 +52,12 @@ fn a_sound_history_breaks_no_rule_and_duplicates_are_counted() {
 }
 
 #[test]
+fn a_message_that_is_delivered_again_and_again_is_a_finding() {
+    assert_eq!(broken(&"2500 GOT c-sync-1\n".repeat(49)), []);
+    assert_eq!(broken(&"2500 GOT c-sync-1\n".repeat(50)), [DuplicatesEnd]);
+}
+
+#[test]
 fn a_line_that_the_checker_does_not_know_is_an_error() {
     for line in ["2000 ACKED c-sync-2", "OK c-sync-2 broker-a", "2000 BEGIN meteor vm1"] {
         assert!(History::parse(&format!("{SOUND}{line}")).unwrap_err().contains("the history has the line"), "{line}");

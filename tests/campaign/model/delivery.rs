@@ -15,6 +15,8 @@ const CACHED: Millis = 60_000;
 const CHECKED: Millis = 120_000;
 /// The agent fences a broker within this time after its disk fails.
 const FENCED: Millis = 8000;
+/// Each fault may repeat a message. More deliveries of one than this come from a loop.
+const REPEATS: usize = 50;
 /// The findings with which an agent says that a master's messages have one copy.
 const ALONE: [&str; 2] = ["sync-lowered", "acknowledged-alone"];
 /// Those with which it names a file of messages that it does not deliver by itself.
@@ -95,7 +97,7 @@ impl Delivery {
             at: history.end,
             what: format!("{group}: {how}"),
         };
-        all.into_iter().flatten().chain(forks.map(fork)).collect()
+        all.into_iter().flatten().chain(repetition(history)).chain(forks.map(fork)).collect()
     }
 }
 
@@ -162,6 +164,20 @@ fn invention(history: &History) -> Option<Finding> {
     let stored = history.stored.iter().flatten().map(|body| (history.end, *body));
     let (at, body) = history.deliveries.iter().copied().chain(stored).find(|(_, body)| !is_sent(body))?;
     Some(Finding { rule: Rule::NothingInvented, at, what: format!("{body:?} was not sent, or was rolled back") })
+}
+
+/// Finds a message that is delivered again and again.
+fn repetition(history: &History) -> Option<Finding> {
+    let mut counts = HashMap::<&str, usize>::new();
+    let (at, body) = history
+        .deliveries
+        .iter()
+        .find(|it| *counts.entry(it.1).and_modify(|count| *count += 1).or_insert(1) > REPEATS)?;
+    Some(Finding {
+        rule: Rule::DuplicatesEnd,
+        at: *at,
+        what: format!("{body} was delivered more than {REPEATS} times"),
+    })
 }
 
 /// Finds an acknowledged message that the orderly consumer first got after a later one of its queue.

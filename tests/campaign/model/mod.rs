@@ -20,6 +20,7 @@ pub enum Rule {
     NothingLost,
     NothingSkipped,
     NothingInvented,
+    DuplicatesEnd,
     OrderHolds,
     OneMaster,
     ForksHeal,
