@@ -75,11 +75,7 @@ impl Admission {
         let Some(reached) = read::<u64>(&self.path(name, REACHED)).filter(|end| *end > LAST_BYTES) else {
             return false;
         };
-        let is_blank = || {
-            let files = Files::open(log).ok().filter(|files| files.min().is_none_or(|min| min < reached))?;
-            Some(files.bytes(reached - LAST_BYTES..reached).ok()?.iter().all(|byte| *byte == 0))
-        };
-        unprivileged::run(self.account, is_blank).ok().flatten() == Some(true)
+        unprivileged::run(self.account, || ends_before(log, reached)).ok().flatten() == Some(true)
     }
 
     /// Returns why the other member is known to have other or more messages.
@@ -102,5 +98,31 @@ impl Admission {
     pub(super) fn begins_at(&self, name: &InstanceName, end: u64) -> anyhow::Result<()> {
         self.lacks_note(name).remove()?;
         self.set_reached(name, self.reached(name).unwrap_or_default().min(end))
+    }
+}
+
+/// Returns whether a log ends before an offset at which it once ended; `None` if that is unknown.
+fn ends_before(log: &Path, reached: u64) -> Option<bool> {
+    let files = Files::open(log).ok().filter(|files| files.min().is_none_or(|min| min < reached))?;
+    let is_blank = files.bytes(reached - LAST_BYTES..reached).ok()?.iter().all(|byte| *byte == 0);
+    // A full file ends with zeros too. Only then is it worth reading the last file.
+    Some(is_blank && (!reached.is_multiple_of(files.file_size()) || files.end().ok()? < reached))
+}
+
+#[cfg(test)]
+#[allow(clippy::unwrap_used)]
+mod tests {
+    use super::*;
+    use crate::store::commit_log::tests::{FILE, log, store};
+
+    #[test]
+    fn the_filler_of_a_full_file_is_not_a_lost_tail() {
+        let is_older = |messages, reached| {
+            let folder = tempfile::tempdir().unwrap();
+            store(folder.path(), &log(&vec![1500; messages], 1));
+            ends_before(folder.path(), reached).unwrap()
+        };
+        assert_eq!([is_older(2, FILE), is_older(3, FILE)], [true, false]);
+        assert_eq!([is_older(1, 3000), is_older(2, 3000)], [true, false]);
     }
 }
