@@ -19,6 +19,7 @@ use super::{
     ResponseCode,
     connection::{CallError, Connection},
     kept::Kept,
+    throttle::Throttle,
 };
 use bytes::Bytes;
 use rocketmq_agent_domain::vocabulary::Line;
@@ -125,7 +126,7 @@ impl Client {
         let deadline = Instant::now() + timeout;
         let code = request.code;
         let slot = self.slot(address);
-        let connection = timeout_at(deadline, self.connection(address, &slot))
+        let (connection, throttle) = timeout_at(deadline, self.connection(address, &slot))
             .await
             .unwrap_or_else(|_| Err(io::ErrorKind::TimedOut.into()))
             .map_err(|source| RemotingError::Connect { address: address.to_owned(), source })?;
@@ -140,7 +141,7 @@ impl Client {
             body: request.body,
             ..RemotingCommand::default()
         };
-        let result = timeout_at(deadline, connection.call(command)).await;
+        let result = throttle.call(connection.clone(), command, deadline).await;
         // A server that accepts TLS only closes the connection at the first plain-text byte.
         let is_shut_out = matches!(result, Ok(Err(CallError::Closed(_)))) && !connection.has_heard();
         // If the slot is locked, another call is already replacing the connection.
@@ -185,10 +186,10 @@ impl Client {
         address.parse().is_ok_and(|address| over_tls.contains(&address))
     }
 
-    async fn connection(&self, address: &str, slot: &Slot) -> io::Result<Connection> {
+    async fn connection(&self, address: &str, slot: &Slot) -> io::Result<(Connection, Throttle)> {
         let mut kept = slot.lock().await;
         if let Some(open) = kept.connection.as_ref().filter(|open| !open.is_closed()) {
-            return Ok(open.clone());
+            return Ok((open.clone(), kept.throttle.clone()));
         }
         kept.connection = None;
         let expected = self.expects_tls(address);
@@ -199,7 +200,7 @@ impl Client {
             open.inspect_err(|_| kept.shut_out(over_tls == expected))
         };
         let open = tokio::time::timeout(self.connect_timeout, open).await??;
-        Ok(kept.connection.insert(open).clone())
+        Ok((kept.connection.insert(open).clone(), kept.throttle.clone()))
     }
 }
 
@@ -235,7 +236,7 @@ mod tests {
     const SHORT: Duration = Duration::from_millis(50);
 
     fn request() -> Request {
-        Request::new(RequestCode::GetBrokerRuntimeInfo)
+        Request::new(RequestCode::GetBrokerConfig)
     }
 
     /// Starts a peer that answers with the connection's number, unless the request orders silence or a hang-up.

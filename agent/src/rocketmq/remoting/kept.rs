@@ -1,7 +1,7 @@
 //! The state kept for one address: its connection, and whether the next connection should switch between TLS and plain
 //! text.
 
-use super::connection::Connection;
+use super::{connection::Connection, throttle::Throttle};
 use std::{mem, time::Duration};
 use tokio::time::Instant;
 
@@ -11,6 +11,7 @@ const OTHERWISE_EVERY: Duration = Duration::from_secs(30);
 #[derive(Debug, Default)]
 pub(super) struct Kept {
     pub(super) connection: Option<Connection>,
+    pub(super) throttle: Throttle,
     otherwise: bool,
     /// The other mode failed; do not try it again before this time.
     again: Option<Instant>,

@@ -60,6 +60,7 @@ mod runtime_info;
 pub(crate) mod scripted_peer;
 mod stored_message;
 mod subscription_group;
+mod throttle;
 mod topic;
 mod user;
 mod wake_up;
