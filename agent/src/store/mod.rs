@@ -8,6 +8,7 @@ pub mod copies;
 pub mod delivered;
 pub mod disk_gate;
 pub mod divergence;
+mod dledger_queues;
 pub mod elected;
 pub mod exported;
 pub mod lost_tables;

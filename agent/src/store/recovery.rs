@@ -3,7 +3,7 @@
 use super::{
     checkpoint,
     commit_log::{Bounds, Files, LogError},
-    elected, timers,
+    dledger_queues, elected, timers,
 };
 use crate::host::{accounts::Account, files, unprivileged, untrusted};
 use rocketmq_agent_domain::scrub::{Kind, lost};
@@ -51,6 +51,14 @@ fn prepare_files(store: &Path, commit_log: &Path) -> Result<usize, LogError> {
         return Ok(0);
     }
     checkpoint::advance(store).map_err(|source| LogError::Write { path: store.join("checkpoint"), source })?;
+    if has("dledger-")
+        && let Some(gap) = dledger_queues::repair(store, &Files::open(commit_log)?)?
+    {
+        tracing::warn!(
+            "{}: a consume queue lacks offset {gap}; the broker indexes its log again from there",
+            store.display()
+        );
+    }
     // With `timerWheelSnapshotFlush` the broker recovers from a snapshot.
     if has("timerwheel.") {
         return Ok(0);

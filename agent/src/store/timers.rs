@@ -128,4 +128,4 @@ fn has_bytes_from(log: &Files, mut at: u64) -> Result<bool, LogError> {
 
 #[cfg(test)]
 #[allow(clippy::unwrap_used)]
-mod tests;
+pub(super) mod tests;

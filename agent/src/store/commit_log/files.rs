@@ -134,6 +134,12 @@ impl Files {
         self.files.iter().map(|(start, _)| *start).rfind(|start| *start <= offset)
     }
 
+    /// Returns the start offset of the file that lies so many bytes before the last one, or that of the first file.
+    pub fn start_before_last(&self, bytes: u64) -> u64 {
+        let last = self.start_of(u64::MAX).unwrap_or_default();
+        self.start_of(last.saturating_sub(bytes)).or(self.min()).unwrap_or_default()
+    }
+
     /// Returns the start offset of the first file that begins after an offset.
     pub fn after(&self, offset: u64) -> Option<u64> {
         self.files.iter().map(|(start, _)| *start).find(|start| *start > offset)

@@ -26,8 +26,8 @@ fn index(seconds: &[u64]) -> (Vec<u8>, Vec<u8>) {
     (log, (0..SLOTS).flat_map(|second| slots.get(&second).copied().unwrap_or_default().bytes()).collect())
 }
 
-fn write_files(folder: &Path, bytes: &[u8], length: usize) {
-    fs::create_dir(folder).unwrap();
+pub fn write_files(folder: &Path, bytes: &[u8], length: usize) {
+    fs::create_dir_all(folder).unwrap();
     for start in (0..bytes.len().max(1)).step_by(length) {
         let mut file = bytes[start..].to_vec();
         file.resize(length, 0);
