@@ -244,6 +244,15 @@ fn at_most_three_faults_overlap_and_one_copy_survives() {
 }
 
 #[test]
+fn a_second_fault_often_meets_one_that_has_lasted_a_minute() {
+    let is_late = |steps: &&Vec<Step>| {
+        let faults = || steps.iter().filter(|it| it.action.is_fault());
+        faults().any(|first| faults().any(|it| (first.at + 60..first.at + first.lasts).contains(&it.at)))
+    };
+    assert!(pair().draw(1, 300).0.iter().filter(is_late).count() > 100);
+}
+
+#[test]
 fn a_schedule_shrinks_to_the_steps_that_make_it_fail() {
     let schedule = pair().draw(3, 12);
     let (early, late) = (schedule.0[2][0].clone(), schedule.0[9][1].clone());

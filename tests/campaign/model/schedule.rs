@@ -69,6 +69,7 @@ const FAULTS: [(Action, u32); 15] = [
     (FlippedBit, 1),
     (CutFile, 1),
 ];
+const OUTAGES: [(Action, u32); 3] = [(PowerLoss, 2), (Shutdown, 1), (Partition, 2)];
 /// Those that take minutes are rare.
 const OPERATIONS: [(Action, u32); 16] = [
     (Attend, 12),
@@ -210,8 +211,15 @@ impl Shape {
     fn episode(&self, random: &mut Rng) -> Vec<Step> {
         let mut steps = Vec::from_iter(random.bool().then(|| self.step(random, &OPERATIONS)));
         let wanted = steps.len() + random.usize(4..=8);
+        // The agents take up to a minute to settle into an outage. The other steps must meet that state too.
+        let lead = if random.bool() { random.u64(35..70) } else { 0 };
+        steps.iter_mut().for_each(|it| it.at += lead);
+        if lead > 0 {
+            steps.push(Step { at: 0, lasts: lead + random.u64(20..45), ..self.step(random, &OUTAGES) });
+        }
         for _ in 0..40 {
-            let new = self.step(random, &FAULTS);
+            let mut new = self.step(random, &FAULTS);
+            new.at += lead;
             let overlaps =
                 |it: &&Step| it.action.is_fault() && it.at <= new.at + new.lasts && new.at <= it.at + it.lasts;
             let clashes =
