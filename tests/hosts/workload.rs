@@ -79,9 +79,11 @@ impl Workload {
 
     /// Gives the clients a command of Workload.java, again and again until it succeeds.
     pub fn tell(&mut self, command: &str) {
+        // An audit reads every message, at 1,000 a second or more.
+        let limit = LONG + Duration::from_millis(self.ledger().by_group.values().sum::<usize>() as u64);
         poll(LONG, &format!("the clients obey {command}"), || {
             writeln!(self.java.stdin.as_ref().unwrap(), "{command}").unwrap();
-            poll(LONG, &format!("{command} ends"), || self.ledger().answer.take().ok_or("it runs".to_owned()))
+            poll(limit, &format!("{command} ends"), || self.ledger().answer.take().ok_or("it runs".to_owned()))
         });
     }
 
