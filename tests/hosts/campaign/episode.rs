@@ -234,6 +234,10 @@ impl<'l> Run<'l> {
         let mut ends = String::new();
         if is_whole || self.is_by_hand() {
             self.until_deliveries_end();
+            if self.is_by_hand() {
+                // A master that has started empty cannot be read without the topics.
+                self.clients.tell("create");
+            }
             let now = Recorder::now();
             let stored = self.clients.stored();
             let bodies = stored.lines().filter(|it| !it.starts_with("%RETRY%")).filter_map(|it| it.split_once(' '));

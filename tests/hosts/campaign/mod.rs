@@ -18,7 +18,7 @@ use crate::{
         delivery::Promise,
         history::History,
         page,
-        schedule::{Schedule, Step},
+        schedule::{Action, Schedule, Step},
         table::{self, Cost},
     },
     real::root,
@@ -101,7 +101,10 @@ impl Campaign {
         let mut run = Run::start(&mut lab, &self.cluster.shape().groups, units, self.seed);
         let (began, mut done, mut is_whole) = (Instant::now(), Schedule::default(), true);
         for (steps, number) in schedule.0.iter().zip(1..) {
-            if !is_whole || began.elapsed() > self.time || folder.join("stop").exists() {
+            // Under hand-written units, an emptied store would take the messages of the earlier episodes with it.
+            let needs_new_cluster =
+                self.cluster.is_by_hand && number > 1 && steps.iter().any(|it| it.action == Action::EmptiedStore);
+            if !is_whole || needs_new_cluster || began.elapsed() > self.time || folder.join("stop").exists() {
                 break;
             }
             println!("episode {number}, after {} s", began.elapsed().as_secs());
