@@ -193,6 +193,12 @@ fn status_must_say_down_when_nobody_can_send_for_a_minute() {
 }
 
 #[test]
+fn status_need_not_say_down_when_nobody_tries_to_send() {
+    let clients = for_seconds(5, "FAILED c-sync-# 3000 timeout");
+    assert_eq!(broken(&(clients + &for_seconds(70, "STATUS vm1 ok"))), []);
+}
+
+#[test]
 fn advice_that_is_refused_twice_after_the_faults_does_not_help() {
     let refused = "TYPED vm1 1 group promote broker-a";
     assert_eq!(broken(&format!("5000 CALM\n6000 {refused}\n7000 {refused}")), [AdviceHelps]);

@@ -19,8 +19,9 @@ pub fn findings(history: &History) -> Vec<Finding> {
         (from..to).step_by(SILENCE as usize).all(fails)
     };
     let nobody_sends = |from, to| {
-        let sends = history.sends_between(from, to);
-        sends.iter().any(|it| it.has_failed()) && sends.iter().all(|it| it.group.is_none())
+        // The senders rest at the end of a run.
+        let still_try = history.sends_between(to - SILENCE, to).iter().any(|it| it.has_failed());
+        still_try && history.sends_between(from, to).iter().all(|it| it.group.is_none())
     };
     let of_status = [
         lie(history, Rule::NotOkWhileClientsFail, |verdict| verdict == "ok", clients_fail),
