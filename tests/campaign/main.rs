@@ -115,6 +115,9 @@ fn a_destroyed_disk_excuses_a_loss_only_if_the_agent_said_that_it_had_the_only_c
     let lines = format!("{LOST}5000 BEGIN emptied-store vm1 broker-a\n");
     assert_eq!(broken(&lines), [NothingLost]);
     assert_eq!(broken(&format!("{lines}2150 MEMBER vm1 10.0.0.1 broker-a 1 sync-lowered")), []);
+    let said_at =
+        |at| format!("{lines}8000 MEMBER vm1 10.0.0.1 broker-a 1\n{at} MEMBER vm1 10.0.0.1 broker-a 1 sync-lowered");
+    assert_eq!([4500, 9000].map(|at| broken(&said_at(at))), [vec![], vec![NothingLost]]);
 }
 
 #[test]

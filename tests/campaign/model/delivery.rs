@@ -21,6 +21,8 @@ const REPEATS: usize = 50;
 const ALONE: [&str; 2] = ["sync-lowered", "acknowledged-alone"];
 /// Those with which it names a file of messages that it does not deliver by itself.
 const ASIDE: [&str; 2] = ["messages-kept", "messages-set-aside"];
+/// The agent reports a change at its next probe, up to so much later.
+const PROBE: Millis = 5_000;
 
 /// What SEND_OK means in a mode (docs/concepts/guarantees.md).
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -142,7 +144,7 @@ fn is_excluded<'h>(history: &History<'h>, send: &Send<'h>, promise: Promise) -> 
             let is_blackout = at_once.iter().any(|it| it.action == Action::Blackout || it.host != at_once[0].host);
             let says_alone = |it: &&str| ALONE.contains(it);
             let was_alone =
-                send.ip.is_none() || history.samples_around(send).iter().flat_map(|it| &it.ids).any(says_alone);
+                send.ip.is_none() || history.samples_around(send, PROBE).iter().flat_map(|it| &it.ids).any(says_alone);
             is_blackout || (lost_its_disk && was_alone)
         }
     }
@@ -197,7 +199,7 @@ fn disorder(history: &History) -> Option<Finding> {
 fn two_masters(history: &History) -> Option<Finding> {
     let mut masters = HashMap::new();
     history.sends.iter().find_map(|send| {
-        let [before, after] = history.samples_around(send) else { return None };
+        let [before, after] = history.samples_around(send, 0) else { return None };
         let (group, timeline) = (send.group?, before.timeline.filter(|it| after.timeline == Some(*it))?);
         let host = history.host_of(send)?;
         let first = *masters.entry((group, timeline)).or_insert(host);

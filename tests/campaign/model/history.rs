@@ -169,11 +169,12 @@ impl<'h> History<'h> {
     }
 
     /// Returns what the agent said of the master before and after it acknowledged a send.
-    pub fn samples_around(&self, send: &Send<'h>) -> &[Sample<'h>] {
+    /// With a `delay`, they go on until the first one after it.
+    pub fn samples_around(&self, send: &Send<'h>, delay: Millis) -> &[Sample<'h>] {
         let samples = self.host_of(send).zip(send.group).and_then(|member| self.samples.get(&member));
         let samples = samples.map_or(&[][..], Vec::as_slice);
-        let next = samples.partition_point(|it| it.at <= send.at);
-        &samples[next.saturating_sub(1)..samples.len().min(next + 1)]
+        let [next, last] = [0, delay].map(|time| samples.partition_point(|it| it.at <= send.at + time));
+        &samples[next.saturating_sub(1)..samples.len().min(last + 1)]
     }
 
     pub fn sends_between(&self, from: Millis, to: Millis) -> &[Send<'h>] {
