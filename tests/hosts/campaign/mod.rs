@@ -84,7 +84,8 @@ impl Campaign {
         };
         schedule.0.iter_mut().for_each(|steps| steps.retain(fits));
         schedule.0.retain(|steps| !steps.is_empty());
-        let name = format!("{mode}-{version}-{seed}{}", if is_by_hand { "-by-hand" } else { "" });
+        let release = cluster.release.as_ref().map(|it| format!("-{it}")).unwrap_or_default();
+        let name = format!("{mode}-{version}-{seed}{release}{}", if is_by_hand { "-by-hand" } else { "" });
         let folder = root().join("target/campaign").join(name);
         let commit =
             Command::new("git").current_dir(root()).args(["describe", "--always", "--dirty"]).output().unwrap();
