@@ -72,8 +72,8 @@ mod tests {
         net::TcpListener,
     };
 
-    /// Returns the finding about a host whose agent tells this time.
-    async fn found(date: &str) -> Finding {
+    /// Returns the clock of a host whose agent tells this time.
+    async fn clock(date: &str) -> Clock {
         let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
         let address = listener.local_addr().unwrap();
         let answer = format!("HTTP/1.1 200 OK\r\nDate: {date}\r\nContent-Length: 0\r\nConnection: close\r\n\r\n");
@@ -82,25 +82,35 @@ mod tests {
             let _ = stream.read(&mut [0; 1024]).await.unwrap();
             stream.write_all(answer.as_bytes()).await.unwrap();
         });
-        judge_clock(&ask_clock("vm2".to_owned(), address).await)
+        ask_clock("vm2".to_owned(), address).await
+    }
+
+    #[test]
+    fn a_clock_that_differs_is_named_with_the_difference() {
+        for (ahead, verdict, what) in [
+            (-2, CheckStatus::Ok, "the clock of vm2 shows the same time"),
+            (3600, CheckStatus::Warn, "the clock of vm2 is 3600 s ahead of this one's"),
+            (-3, CheckStatus::Warn, "the clock of vm2 is 3 s behind this one's"),
+        ] {
+            let finding = judge_clock(&Clock { host: "vm2".to_owned(), ahead: Fact::Known(ahead) });
+            assert_eq!((finding.verdict, &*finding.what), (verdict, what));
+        }
     }
 
     #[tokio::test]
-    async fn a_clock_that_goes_otherwise_is_named_with_how_much_and_one_that_does_not_is_well() {
-        let date = |time: SystemTime| httpdate::fmt_http_date(time);
-        let now = SystemTime::now();
-        let same = found(&date(now)).await;
-        assert_eq!((same.verdict, &*same.what), (CheckStatus::Ok, "the clock of vm2 shows the same time"));
-        let hour = Duration::from_secs(3600);
-        let [ahead, behind] = [found(&date(now + hour)).await, found(&date(now - hour)).await];
-        assert_eq!((ahead.verdict, behind.verdict), (CheckStatus::Warn, CheckStatus::Warn));
-        assert!(ahead.what.ends_with(" s ahead of this one's") && ahead.what.contains(" 3600 "), "{}", ahead.what);
-        assert!(behind.what.ends_with(" s behind this one's"), "{}", behind.what);
+    async fn the_difference_comes_from_the_date_of_the_answer() {
+        let (began, hour) = (SystemTime::now(), Duration::from_secs(3600));
+        for (time, seconds) in [(began + hour, 3600), (began - hour, -3600)] {
+            let ahead = *clock(&httpdate::fmt_http_date(time)).await.ahead.known().unwrap();
+            // The date stands still while the test runs.
+            let passed = began.elapsed().unwrap().as_secs() as i64 + 1;
+            assert!((seconds - passed - 1..=seconds + 1).contains(&ahead), "{ahead}");
+        }
     }
 
     #[tokio::test]
     async fn a_host_that_does_not_say_its_time_is_not_known_to_be_wrong() {
-        assert_eq!(found("yesterday").await.verdict, CheckStatus::Skipped);
+        assert_eq!(judge_clock(&clock("yesterday").await).verdict, CheckStatus::Skipped);
         let nobody = TcpListener::bind("127.0.0.1:0").await.unwrap().local_addr().unwrap();
         assert_eq!(judge_clock(&ask_clock("vm2".to_owned(), nobody).await).verdict, CheckStatus::Skipped);
     }
