@@ -6,14 +6,12 @@
 
 use super::{
     commit_log::{Files, LogError},
-    offsets::is_rocksdb,
+    offsets::{UNIT, is_rocksdb},
 };
 use crate::{host::files, rocketmq::remoting::StoredMessage};
 use bytes::{Buf, Bytes};
 use std::{collections::BTreeMap, io, path::Path};
 
-/// A queue's entry: u64 offset in the log, u32 size, u64 hash of the tag.
-const UNIT: u64 = 20;
 /// The size in the entries that pad the first file of a queue.
 const PADDING: u32 = i32::MAX as u32;
 /// The bytes of a DLedger entry before its message. They begin with u32 magic and u32 size.
@@ -73,7 +71,7 @@ fn offset_before(queue: &Files, position: u64) -> Result<u64, LogError> {
     Ok(entry.try_get_u64().ok().filter(|_| entry.try_get_u32() != Ok(PADDING)).unwrap_or_default())
 }
 
-fn names(folder: &Path) -> Result<Vec<String>, LogError> {
+pub(super) fn names(folder: &Path) -> Result<Vec<String>, LogError> {
     files::entries(folder).map_err(|error| LogError::read(folder, io::Error::other(error)))
 }
 

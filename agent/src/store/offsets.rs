@@ -35,7 +35,7 @@ use std::{
 const TIMEOUT: Duration = Duration::from_secs(2);
 /// Size of an entry in a consume queue, `ConsumeQueue.CQ_STORE_UNIT_SIZE` (4.7.0-5.5.0): u64 offset in the commit log,
 /// u32 size, u64 hash of the tag.
-const UNIT: u64 = 20;
+pub(super) const UNIT: u64 = 20;
 /// The mode that files get from the JVM's own umask.
 const MODE: u32 = 0o640;
 /// Longest file of offsets in bytes. Processing needs ten times its size in memory. A longer file is left unchanged.

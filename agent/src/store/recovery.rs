@@ -5,10 +5,10 @@ use super::{
     commit_log::{Bounds, Files, LogError},
     dledger_queues, elected, timers,
 };
-use crate::host::{accounts::Account, files, unprivileged, untrusted};
+use crate::host::{accounts::Account, unprivileged, untrusted};
 use rocketmq_agent_domain::scrub::{Kind, lost};
 use rustix::fs::{FlockOperation, OFlags, fcntl_lock};
-use std::{io, path::Path};
+use std::path::Path;
 
 /// Prepares a store as its `owner`, and logs a failure. The caller must hold the instance's lock.
 pub fn prepare(store: &Path, commit_log: &Path, owner: Option<Account>) {
@@ -28,7 +28,7 @@ pub fn prepare(store: &Path, commit_log: &Path, owner: Option<Account>) {
 }
 
 fn prepare_files(store: &Path, commit_log: &Path) -> Result<usize, LogError> {
-    let names = files::entries(store).map_err(|error| LogError::read(store, io::Error::other(error)))?;
+    let names = dledger_queues::names(store)?;
     let has = |prefix: &str| names.iter().any(|name| name.starts_with(prefix));
     // A member of an elected group fetches again what its recovery drops.
     let is_elected = has("dledger-") || has("epochFileCheckpoint");
@@ -51,13 +51,8 @@ fn prepare_files(store: &Path, commit_log: &Path) -> Result<usize, LogError> {
         return Ok(0);
     }
     checkpoint::advance(store).map_err(|source| LogError::Write { path: store.join("checkpoint"), source })?;
-    if has("dledger-")
-        && let Some(gap) = dledger_queues::repair(store, &Files::open(commit_log)?)?
-    {
-        tracing::warn!(
-            "{}: a consume queue lacks offset {gap}; the broker indexes its log again from there",
-            store.display()
-        );
+    if has("dledger-") {
+        repair_queues(store, commit_log);
     }
     // With `timerWheelSnapshotFlush` the broker recovers from a snapshot.
     if has("timerwheel.") {
@@ -66,4 +61,16 @@ fn prepare_files(store: &Path, commit_log: &Path) -> Result<usize, LogError> {
     // DLedger keeps the messages in a log of its own.
     let messages = if has("dledger-") { None } else { Some(Files::open(commit_log)?) };
     timers::repair(store, messages.as_ref())
+}
+
+/// Only logs a failure, because the timer wheel can still be repaired.
+fn repair_queues(store: &Path, commit_log: &Path) {
+    let name = store.display();
+    match Files::open(commit_log).and_then(|log| dledger_queues::repair(store, &log)) {
+        Ok(None) => {}
+        Ok(Some(gap)) => {
+            tracing::warn!("{name}: a consume queue lacks offset {gap}; the broker indexes its log again from there");
+        }
+        Err(error) => tracing::warn!("cannot repair the consume queues of {name}: {:#}", anyhow::Error::from(error)),
+    }
 }
