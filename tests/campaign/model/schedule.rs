@@ -240,9 +240,22 @@ impl Shape {
 
     /// Returns the first episodes of a seed.
     pub fn draw(&self, seed: u64, episodes: usize) -> Schedule {
-        let mut random = Rng::with_seed(seed);
-        Schedule((0..episodes).map(|_| self.episode(&mut random)).collect())
+        let (mut random, mut absences) = (Rng::with_seed(seed), Rng::with_seed(!seed));
+        Schedule((0..episodes).map(|_| with_long_absence(self.episode(&mut random), &mut absences)).collect())
     }
+}
+
+/// Every third time, keeps a host or an agent away until the others have recovered and have given up waiting for it.
+fn with_long_absence(mut steps: Vec<Step>, random: &mut Rng) -> Vec<Step> {
+    let last = steps.iter().map(|it| it.at).max().unwrap_or_default();
+    let silences = |it: &Step| {
+        OUTAGES.iter().any(|(action, _)| *action == it.action) || (it.action, &*it.target) == (Freeze, "agent")
+    };
+    let absences: Vec<&mut Step> = steps.iter_mut().filter(|it| silences(it) && it.at + it.lasts >= last).collect();
+    if let Some(absence) = random.choice(absences).filter(|_| random.u8(..3) == 0) {
+        absence.lasts += random.u64(130..170);
+    }
+    steps
 }
 
 impl Schedule {
