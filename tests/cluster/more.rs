@@ -258,6 +258,11 @@ pub fn more() -> Vec<Suite<Lab>> {
         Suite { name: "resend-5.5.0", lab: || resend::lab(46, "5.5.0"), claims: resending() },
         Suite { name: "resend-4.9.4", lab: || resend::lab(47, "4.9.4"), claims: resending() },
         Suite {
+            name: "delays",
+            lab: timers::dledger_lab,
+            claims: claims![Lab: timers::a_delay_level_without_heap_is_reported_and_runs_with_more],
+        },
+        Suite {
             name: "timers",
             lab: timers::lab,
             claims: claims![Lab:

@@ -1,10 +1,11 @@
-//! Tests the timer of a broker with a small heap.
+//! Tests the timer and the delay levels of brokers with too little memory.
 
 use crate::{
     by_hand::run,
     lab::{Lab, NO_TIMERS, Sender},
     rollout::with_file,
 };
+use rocketmq_agent_domain::vocabulary::Role;
 use std::fs;
 
 const TOO_LITTLE: &str = "direct_memory = \"112M\"\n";
@@ -31,4 +32,30 @@ pub fn a_timer_without_memory_is_reported_and_runs_with_the_default(lab: &mut La
     assert!(run(lab, "vm1", &["restart", "broker-a", "--now"]).0);
     lab.until_ready();
     lab.receive_all("Timed", "Timers", &[stuck, send("timely")].concat());
+}
+
+pub fn dledger_lab() -> Lab {
+    let levels = format!("[broker.config]\nmessageDelayLevel = \"{}\"\n", ["1s"; 30].join(" "));
+    let lab = Lab::new(58, "4.9.4", "dledger", 3, &levels);
+    fs::write(lab.cluster_file(), fs::read_to_string(lab.cluster_file()).unwrap().replace("256M", "130M")).unwrap();
+    lab
+}
+
+/// The broker has a thread for each delay level, and each takes 5 MiB of heap with its first message.
+pub fn a_delay_level_without_heap_is_reported_and_runs_with_more(lab: &mut Lab) {
+    lab.start();
+    lab.until_ready();
+    lab.create_topic("Delayed");
+    println!("  {}", lab.until_reason("vm1", "broker-a", "harmful-setting"));
+    let leader = lab.master_of("broker-a");
+    let sender = Sender::start_with_properties(lab, "Delayed", "stuck", 10, "DELAY=1");
+    println!("  {}", lab.until_reason(leader, "broker-a", "delays-stalled"));
+    let stuck = sender.stop();
+    with_file(lab, &fs::read_to_string(lab.cluster_file()).unwrap().replace("130M", "512M"));
+    for host in lab.in_role("broker-a", Role::Slave).into_iter().chain([leader]) {
+        let (is_done, screen) = run(lab, host, &["restart", "broker-a"]);
+        assert!(is_done, "{screen}");
+        lab.until_ready();
+    }
+    lab.receive_all("Delayed", "Delays", &stuck);
 }

@@ -8,7 +8,10 @@ use crate::{
 };
 use rocketmq_agent_domain::{
     desired::{ExpectedBroker, Instance},
-    health::facts::{PartnerFacts, Runtime},
+    health::{
+        delays::DelayQueue,
+        facts::{PartnerFacts, Runtime},
+    },
     vocabulary::{Fact, Timestamp},
 };
 use std::{collections::BTreeMap, net::IpAddr, time::Duration};
@@ -42,6 +45,7 @@ pub(super) fn own(answer: Result<RuntimeInfo, RemotingError>) -> (Fact<Runtime>,
         send_wait: time(info.send_pool.head_wait_ms),
         pull_wait: time(info.pull_pool.head_wait_ms),
         timer_behind: timer_behind(info, clock::now()),
+        delay_queues: info.raw.iter().filter_map(|(key, value)| delay_queue(key, value)).collect(),
         earliest_message: unsigned(info.earliest_message_timestamp_ms).map(Timestamp),
         figures: figures::read(&info.raw),
     });
@@ -53,6 +57,13 @@ pub(super) fn own(answer: Result<RuntimeInfo, RemotingError>) -> (Fact<Runtime>,
 fn timer_behind(info: &RuntimeInfo, now: Timestamp) -> Option<Duration> {
     let has_caught_up = Timestamp(unsigned(info.boot_timestamp_ms)?) + Duration::from_secs(60) <= now;
     info.raw.get("timerReadBehind")?.parse().ok().filter(|_| has_caught_up).map(Duration::from_secs)
+}
+
+/// Parses a level's next offset and its end, such as `scheduleMessageOffset_2` = `7,20`.
+fn delay_queue(key: &str, value: &str) -> Option<(usize, DelayQueue)> {
+    let level = key.strip_prefix("scheduleMessageOffset_")?.parse().ok()?;
+    let (next, end) = value.split_once(',')?;
+    Some((level, DelayQueue { offsets: next.parse().ok()?..end.parse().ok()?, wait: Duration::ZERO }))
 }
 
 fn fullest(info: &RuntimeInfo) -> Option<f64> {

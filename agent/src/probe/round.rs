@@ -25,6 +25,7 @@ use futures_util::future::{join, join_all};
 use rocketmq_agent_domain::{
     desired::{Desired, Elections, ExpectedBroker, Instance, send_fence},
     health::{
+        delays::{self, DelayClock},
         facts::{BrokerFacts, HaConnection, MemberFacts, Runtime, ServiceFacts},
         forecast::DiskTrend,
         hang::Others,
@@ -42,7 +43,8 @@ use std::{
 const CONFIG_EVERY: Duration = Duration::from_secs(30);
 
 /// Keys that the agent reads although the cluster file need not set them.
-const WATCHED: [&str; 7] = [
+const WATCHED: [&str; 8] = [
+    delays::KEY,
     PERMISSION,
     HA_HEARTBEAT,
     send_fence::KEY.name(),
@@ -70,6 +72,7 @@ pub(super) struct Prober {
     tracks: BTreeMap<InstanceName, Track>,
     lags: BTreeMap<(InstanceName, HostName), LagClock>,
     disks: BTreeMap<InstanceName, DiskTrend>,
+    delays: BTreeMap<InstanceName, DelayClock>,
     topics: Topics,
     copied: Copied,
     unreached: Unreached,
@@ -86,6 +89,7 @@ impl Default for Prober {
             tracks: BTreeMap::new(),
             lags: BTreeMap::new(),
             disks: BTreeMap::new(),
+            delays: BTreeMap::new(),
             topics: Topics::default(),
             copied: Copied::default(),
             unreached: Unreached::default(),
@@ -129,7 +133,7 @@ impl Prober {
                 self.configs.insert(name.clone(), ReadBack { pid, at: Instant::now(), config });
             }
             if let (ServiceFacts::Broker(broker), Some(expected)) = (&mut facts, &instance.broker) {
-                self.note(instance, expected, broker);
+                self.note(instance, pid, expected, broker);
                 broker.missing_topics = match instance.launch.role {
                     Role::Slave => self.copied.look(&self.client, &name, pid, expected).await,
                     _ => self.topics.look(&self.client, &name, pid, expected, views).await,
@@ -152,11 +156,12 @@ impl Prober {
     }
 
     /// Adds the facts that need more than one round, such as trends.
-    fn note(&mut self, instance: &Instance, expected: &ExpectedBroker, facts: &mut BrokerFacts) {
+    fn note(&mut self, instance: &Instance, pid: u32, expected: &ExpectedBroker, facts: &mut BrokerFacts) {
         let name = &instance.launch.instance;
         let now = self.began.elapsed();
-        if let Fact::Known(Runtime { disk_used: Some(used), filling, .. }) = &mut facts.runtime {
-            *filling = self.disks.entry(name.clone()).or_default().see(now, *used);
+        if let Fact::Known(Runtime { disk_used, filling, delay_queues, .. }) = &mut facts.runtime {
+            *filling = disk_used.and_then(|used| self.disks.entry(name.clone()).or_default().see(now, used));
+            self.delays.entry(name.clone()).or_default().see(now, pid, delay_queues);
         }
         let own = facts.runtime.known().map(|own| own.max_offset);
         let replication = self.replication.entry(name.clone()).or_default().iter_mut();

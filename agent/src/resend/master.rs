@@ -3,6 +3,7 @@
 use super::ResendError;
 use crate::rocketmq::remoting::{Broker, Perm, TopicConfig};
 use rocketmq_agent_domain::{
+    health::delays,
     resend::{Destination, Topic, delay_levels},
     vocabulary::BrokerName,
 };
@@ -29,7 +30,7 @@ pub(super) async fn destination(broker: &Broker, group: &BrokerName) -> Result<D
     Ok(Destination {
         topics: writeable.map(|(name, config)| (name, topic(&config))).collect(),
         consumer_groups: broker.subscription_groups().await?.into_keys().collect(),
-        delay_levels: config.get("messageDelayLevel").map(|levels| delay_levels(levels)).unwrap_or_default(),
+        delay_levels: config.get(delays::KEY).map(|levels| delay_levels(levels)).unwrap_or_default(),
         has_timer: config.get("timerWheelEnable").is_some_and(|value| value == "true"),
     })
 }

@@ -105,6 +105,7 @@ impl Cluster {
                 let file = file.replacen("[cluster]\n", "[cluster]\ngroups = 2\nmembers = 2\n", 1);
                 file.replacen("[broker]\n", "[broker]\nhosts = [\"vm1\", \"vm2\"]\n", 1)
             }),
+            "dledger" => lab.edited(|file| file.replace("heap = \"256M\"", "heap = \"512M\"")),
             _ => lab,
         };
         lab = lab.with_sections("[rollout]\nrestart = \"auto\"\n");

@@ -32,8 +32,8 @@ const STALE: Duration = Duration::from_secs(8);
 /// Hand-written units have nobody to wait for.
 const RECOVERY_BY_HAND: Duration = Duration::from_secs(100);
 /// Findings that leave the cluster ready although it is not whole.
-const UNFINISHED: [&str; 6] =
-    ["log-damaged", "resending", "messages-set-aside", "sync-lowered", "drained", "half-converted"];
+const UNFINISHED: [&str; 7] =
+    ["log-damaged", "resending", "messages-set-aside", "sync-lowered", "drained", "half-converted", "delays-stalled"];
 
 /// A cluster under load.
 pub struct Run<'l> {

@@ -110,21 +110,39 @@ pub fn fits_limits(topology: &Topology, placement: &Placement) -> Result<(), Mem
     Ok(())
 }
 
-/// Returns a warning if the JVMs of a host start with this much memory, but their caches and pools can outgrow it.
+/// Returns a warning if the JVMs of a host start with this much memory, but their caches and pools can outgrow it, or
+/// DLedger's buffers a heap.
 pub fn strain(topology: &Topology, placement: &Placement, host: &Host, memory: Size) -> Option<Cause> {
-    let (_, plan) = divided(memory, &jvms(topology, placement, host), pops(placement));
+    let jvms = jvms(topology, placement, host);
+    let (shares, plan) = divided(memory, &jvms, pops(placement));
+    let members = jvms.iter().zip(&shares).filter(|((role, _), _)| topology.mode.is_raft() && role.is_broker());
     let (name, TooLittleMemory { wanted, caches, .. }) = (&host.name, plan);
-    (wanted.0 > memory.0 / 100 * LIMIT_PERCENT).then(|| {
-        let what = text!(
-            "host \"{name}\" has {memory}, but its JVMs can grow to {wanted}{caches}",
-            "主机 \"{name}\" 有 {memory}，而它的 JVM 可能增长到 {wanted}{caches}"
-        );
-        cause(
-            "harmful-setting",
-            what,
-            text!("lower the heaps, or give the host more memory", "调小堆，或给主机更多内存"),
-        )
-    })
+    (wanted.0 > memory.0 / 100 * LIMIT_PERCENT)
+        .then(|| {
+            let what = text!(
+                "host \"{name}\" has {memory}, but its JVMs can grow to {wanted}{caches}",
+                "主机 \"{name}\" 有 {memory}，而它的 JVM 可能增长到 {wanted}{caches}"
+            );
+            cause(
+                "harmful-setting",
+                what,
+                text!("lower the heaps, or give the host more memory", "调小堆，或给主机更多内存"),
+            )
+        })
+        .or_else(|| members.map(|(_, it)| it.heap).find(|it| *it < DLEDGER_HEAP).map(|heap| small_heap(name, heap)))
+}
+
+/// Every thread that stores a message keeps a buffer of 4 MiB on the heap (`DLedgerMmapFileStore`, 0.2.6 and 0.3.2). On two
+/// CPUs, these buffers fill 256 MiB.
+const DLEDGER_HEAP: Size = Size::mib(512);
+
+fn small_heap(host: &HostName, heap: Size) -> Cause {
+    let what = text!(
+        "a broker of host \"{host}\" has a heap of {heap}; DLedger's buffers can fill it, and delayed messages then stop",
+        "主机 \"{host}\" 上一个 broker 的堆是 {heap}；DLedger 的缓冲区可能占满它，延迟消息随之停止"
+    );
+    let fix = text!("set heap in [broker] to {DLEDGER_HEAP} or more", "把 [broker] 的 heap 设为 {DLEDGER_HEAP} 或更大");
+    cause("harmful-setting", what, fix)
 }
 
 /// Returns the direct memory that a master takes before it serves, to buffer messages for its disk

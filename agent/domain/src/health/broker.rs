@@ -4,7 +4,7 @@
 use super::{
     Findings,
     access::Access,
-    disk, durability,
+    delays, disk, durability,
     facts::{BrokerFacts, HaConnection, PairFacts, PartnerFacts, Runtime},
     finding,
     in_sync::Lag,
@@ -63,9 +63,6 @@ pub(super) fn judge_broker(
         registration::judge_registration(expected, facts, findings);
     }
     judge_config(expected, facts, report, findings);
-    if report.role == Role::Master {
-        pressure::judge_timer(runtime, findings);
-    }
     let is_told = report.role != Role::Slave || runtime.gap.is_some();
     if is_told && facts.config.known().is_some_and(send_fence::says_so) {
         findings.reasons.push(match runtime.gap {
@@ -77,6 +74,10 @@ pub(super) fn judge_broker(
         tell_of_sends(expected, facts, findings);
     }
     judge_replication(instance.launch.role, expected, facts, runtime, report, findings);
+    if report.role == Role::Master {
+        pressure::judge_timer(runtime, findings);
+        delays::judge_delays(&report.instance, facts, findings);
+    }
 }
 
 /// RocketMQ silently drops a value that it does not understand, and anybody can change a key online. If a sync master

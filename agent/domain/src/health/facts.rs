@@ -1,6 +1,6 @@
 //! What RocketMQ itself says about an instance. The probe fills in these facts; the rules beside this file judge them.
 
-use super::forecast::Filling;
+use super::{delays::DelayQueue, forecast::Filling};
 use crate::vocabulary::{Cause, Fact, Line, Timestamp};
 use std::{
     collections::{BTreeMap, BTreeSet},
@@ -165,6 +165,8 @@ pub struct Runtime {
     pub pull_wait: Option<Duration>,
     /// How far the delivery of timer messages is behind the clock (5.x).
     pub timer_behind: Option<Duration>,
+    /// The delay levels that have delivered a message, by their number from 1.
+    pub delay_queues: BTreeMap<usize, DelayQueue>,
     /// Figures for metrics: metric name of rocketmq-exporter → value.
     pub figures: BTreeMap<String, f64>,
 }

@@ -8,6 +8,7 @@ pub mod cluster;
 pub mod consumers;
 mod controller;
 pub mod cut_off;
+pub mod delays;
 mod disk;
 pub mod drained;
 pub mod durability;

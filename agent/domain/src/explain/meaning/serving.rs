@@ -268,6 +268,10 @@ meanings! {
         "The controllers did not say which members of the group are in sync." => "无法向 controller 询问组里谁是同步的。",
         "It is unknown which members could be elected." => "不知道谁可以当选。",
         "Check the controllers: `rocketmq-agent status`." => "查看 controller：`rocketmq-agent status`。";
+    "delays-stalled":
+        "The master has delivered no message of a delay level for a minute, although one is due." => "某个延迟级别有消息已到期，主节点却一分钟没有投递。",
+        "The messages are stored, but consumers do not get them. Retries of push consumers use these levels too." => "消息已经存储，但消费者收不到。push 消费者的重试也使用这些级别。",
+        "Restart the broker. RocketMQ 4.x silently stops a level that runs out of memory, so raise heap and direct_memory if it happens again." => "重启这个 broker。RocketMQ 4.x 在内存不足时会悄悄停止一个级别，所以如果再次发生，请增大 heap 和 direct_memory。";
     "timer-behind":
         "The master delivers timer messages more than a minute late, or not at all." => "主节点投递定时消息晚了一分钟以上，或者完全不投递。",
         "The messages are stored, but consumers do not get them. Retries of POP consumers wait too." => "消息已经存储，但消费者收不到。POP 消费者的重试也在等待。",

@@ -258,6 +258,11 @@ findings! {
         "look for OutOfMemoryError in its store.log; if it is there, raise direct_memory in cluster.toml"
         => "它投递定时消息晚了 {seconds} 秒（限值：{limit} 秒）",
         "在它的 store.log 中查找 OutOfMemoryError；如果有，请在 cluster.toml 中增大 direct_memory";
+    DELAYS_STALLED: "delays-stalled",
+        "it has stopped delivering the messages of delay level {level}; waiting: {count}",
+        "run `rocketmq-agent restart {instance}` on its host. If it stops again, raise heap and direct_memory in cluster.toml"
+        => "它不再投递延迟级别 {level} 的消息；等待中：{count}",
+        "在它的主机上运行 `rocketmq-agent restart {instance}`。如果再次停止，请在 cluster.toml 中增大 heap 和 direct_memory";
     PAGE_CACHE_BUSY: "page-cache-busy",
         "it has been storing one message for {ms} ms; from {limit} ms on it refuses sends (PCBUSY)",
         "check the disk (iostat -x), swap, and what else writes to the disk"
