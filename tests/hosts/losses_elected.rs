@@ -1,8 +1,9 @@
 //! Tests power losses in groups that elect their master, and whose members themselves cut data that the others lack.
 
 use crate::{
+    commit_logs::logs_agree,
     lab::Lab,
-    power::until_back,
+    power::{lose_power_and_tail, until_back},
     real::{Sender, Sent},
 };
 use std::fs;
@@ -42,6 +43,21 @@ pub fn a_group_of_controllers_whose_hosts_lose_their_power_keeps_what_was_acknow
     let sent = lose_in_turn(lab);
     lab.receive_all_once("Kept", "elected", &sent);
     println!("  {} acknowledged, all received", sent.acknowledged.len());
+}
+
+/// The controllers can only elect the master again, and the running members would cut their logs to its length.
+pub fn the_last_member_in_sync_fetches_its_lost_tail_from_a_running_one(lab: &mut Lab) {
+    let sender = Sender::start(lab, "Kept", "tail", 200);
+    sender.until_acknowledged(200);
+    let (sent, master) = (sender.stop(), lab.master_of(GROUP));
+    let other = if master == "vm1" { "vm2" } else { "vm1" };
+    lab.host(master).drops_what_comes_to(Some(10912));
+    lab.until_reason(master, GROUP, "too-few-in-sync");
+    lose_power_and_tail(lab, master, GROUP, other);
+    lab.host(master).drops_what_comes_to(None);
+    until_back(lab, &[master]);
+    lab.receive_all("Kept", "tail", &sent);
+    logs_agree(lab, GROUP, [master, other]);
 }
 
 /// DLedger promises no more than this. A member that lost the end of its log may be elected with the vote of another

@@ -29,10 +29,12 @@ use rocketmq_agent_domain::{
     },
     language::Text,
     placement::timeline::Timeline,
+    rocketmq::commit_log::Extent,
     vocabulary::{Cause, HostName, Role, chain},
 };
 use std::time::{Duration, Instant};
 use tokio::time::timeout;
+use tracing::warn;
 
 const TIMEOUT: Duration = Duration::from_secs(3);
 
@@ -204,13 +206,15 @@ impl<'c> Candidate<'c> {
                         return Ok(Some(pending));
                     }
                 }
-                let end = seeker.extent().await?.end;
                 // No other member is known to have more, so only a person may give up what an older store lacks.
-                if hosts.is_empty() && self.admission.reached(name)? > end {
+                if hosts.is_empty() && self.admission.reached(name)? > seeker.extent().await?.end {
                     return Ok(self.waits_for(&[]));
                 }
+                for host in self.partners().iter().filter(|it| !hosts.contains(it)) {
+                    self.fetch_from_outsider(host, tries).await?;
+                }
                 // If it is elected, consumers may have read what its log has lost.
-                self.admission.order_rewind(self.instance, end, None, is_unclean)?;
+                self.admission.order_rewind(self.instance, seeker.extent().await?.end, None, is_unclean)?;
                 tries.granted.entry(partner.clone()).or_insert(Grounds::Compared);
                 Ok(None)
             }
@@ -237,6 +241,23 @@ impl<'c> Candidate<'c> {
         let (is_unclean, policy) = (seeker.is_unclean().await?, channel.policy);
         let facts = OwnFacts { log: &own, is_unclean, reached, lacks, policy, waited };
         Ok(seeker.member().on_silence(&facts, &why).map_or_else(|pending| Attempt::Waits(*pending), Attempt::Granted))
+    }
+
+    /// Takes what a running member that is not in sync has behind this log, because it would cut that off after the
+    /// election. A stopped one sets it aside before its start. No member outside the set holds up an election.
+    async fn fetch_from_outsider(&self, host: &HostName, tries: &mut Tries) -> anyhow::Result<()> {
+        let seeker = self.seeker(Role::Master, host);
+        let Some(log) = self.channel(host)?.log else { return Ok(()) };
+        let Ok(Ok(other)) = timeout(TIMEOUT, log.extent()).await else { return Ok(()) };
+        if other.running && other.timeline == self.timeline {
+            // It cuts off half a message itself, so the repair need not restart it.
+            let other = Extent { running: false, ..other };
+            match repair::master(self.admission, &seeker, &log, seeker.extent().await?, &other, tries).await {
+                Err(PairError::Other(error)) => warn!("cannot read the log on {host}: {}", error.in_words()),
+                attempt => drop(settle(attempt?, host, tries)),
+            }
+        }
+        Ok(())
     }
 
     /// Sets aside what a running master lacks, which RocketMQ would cut off without a word.
