@@ -3,7 +3,7 @@
 use serde_json::Value;
 
 /// Commands that only look.
-const LOOKS: [&str; 12] = [
+const LOOKS: [&str; 13] = [
     "explain",
     "status",
     "doctor",
@@ -16,6 +16,7 @@ const LOOKS: [&str; 12] = [
     "operation list",
     "consumers",
     "events",
+    "invite",
 ];
 /// Words that give something up. A person types them only when nothing else is left.
 const SACRIFICES: [&str; 7] = ["--accept-", "--admit", "--now", "--force", "--leave-unread", "abort", "rollback"];

@@ -96,9 +96,9 @@ fn swapped(text: &str, one: &str, other: &str) -> String {
 pub fn members(lab: &Lab, recorder: &Recorder) -> Vec<&'static str> {
     let report = lab.vms.iter().map(|vm| (vm.name, recorder.report(vm.name))).filter(|it| it.1.is_object());
     let generation = |(host, report): &(&str, serde_json::Value)| {
-        items(&report["hosts"])
-            .find(|it| it["host"] == *host)
-            .and_then(|it| it["report"]["config"]["generation"].as_u64())
+        let own = &items(&report["hosts"]).find(|it| it["host"] == *host)?["report"];
+        // A removed host holds the newest generation too, but lists the hosts of the one before.
+        Some((own["config"]["generation"].as_u64(), items(&own["blocked"]).count() == 0))
     };
     let report = report.max_by_key(generation).map(|it| it.1).unwrap_or_default();
     lab.vms.iter().map(|vm| vm.name).filter(|host| items(&report["hosts"]).any(|it| it["host"] == *host)).collect()

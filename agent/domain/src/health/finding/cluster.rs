@@ -15,9 +15,9 @@ findings! {
         "在 {host} 上运行 `systemctl start rocketmq-agent`；如果它已在运行，用 `rocketmq-agent doctor reach` 检查连接";
     HOST_IDLE: "host-unknown",
         "{host} is up, but neither its agent nor RocketMQ answers there",
-        "run `systemctl start rocketmq-agent` on {host}; if it runs, `rocketmq-agent doctor reach` checks the firewall"
+        "run `systemctl start rocketmq-agent` on {host}; if it runs, `rocketmq-agent doctor reach` checks the firewall. If it is new, `rocketmq-agent invite {host}` prints the command to join"
         => "{host} 已开机，但那里的 agent 和 RocketMQ 都没有回答",
-        "在 {host} 上运行 `systemctl start rocketmq-agent`；如果它已在运行，用 `rocketmq-agent doctor reach` 检查防火墙";
+        "在 {host} 上运行 `systemctl start rocketmq-agent`；如果它已在运行，用 `rocketmq-agent doctor reach` 检查防火墙。如果它是新主机，`rocketmq-agent invite {host}` 会打印加入的命令";
     HOST_CUT_OFF: "host-unknown",
         "the network between {own} and {host} is cut; {other} still reaches {host}",
         "run `rocketmq-agent doctor reach` on {own}, and repair the network. Do not promote: {host} runs"
