@@ -3,6 +3,7 @@
 use crate::{
     commit_logs::logs_agree,
     lab::Lab,
+    one_file::share_a_secret,
     power::{lose_power_and_tail, until_back},
     real::{Sender, Sent},
 };
@@ -47,6 +48,7 @@ pub fn a_group_of_controllers_whose_hosts_lose_their_power_keeps_what_was_acknow
 
 /// The controllers can only elect the master again, and the running members would cut their logs to its length.
 pub fn the_last_member_in_sync_fetches_its_lost_tail_from_a_running_one(lab: &mut Lab) {
+    share_a_secret(lab);
     let sender = Sender::start(lab, "Kept", "tail", 200);
     sender.until_acknowledged(200);
     let (sent, master) = (sender.stop(), lab.master_of(GROUP));
