@@ -41,8 +41,7 @@ const REFUSES: [&str; 7] = [
 /// Also such a reason, but only where controllers say who is in sync. A DLedger group is only seen from outside.
 const TOO_FEW: &str = finding::TOO_FEW_IN_SYNC.id;
 /// Findings with which a group may have a master that this member's host does not see.
-const MAY_HAVE_MASTER: [&str; 3] =
-    [finding::NAMESRV_UNREACHABLE.id, finding::MASTERS_DIFFER.id, finding::TWO_CLAIMANTS.id];
+const MAY_HAVE_MASTER: [&str; 2] = [finding::MASTERS_DIFFER.id, finding::TWO_CLAIMANTS.id];
 
 /// Returns why the cluster is down; empty if it is not down, or if that is not certain.
 pub(crate) fn down(service: &Service) -> Vec<Cause> {
@@ -63,14 +62,13 @@ pub fn refuses_sends(report: &HostReport, instance: &InstanceReport) -> Option<b
 /// Returns whether an instance accepts messages as a master; `None` for a slave.
 pub(super) fn takes_messages(mode: Mode, instance: &InstanceReport, answers: Serves) -> Option<Serves> {
     let has = |id: &str| instance.reasons.iter().any(|cause| cause.id == id);
-    let said = |id: &str| instance.reasons.iter().chain(&instance.warnings).any(|cause| cause.id == id);
     let by_controllers = mode.has_controllers();
     let refuses = !instance.fences.is_empty() || REFUSES.into_iter().any(has) || (by_controllers && has(TOO_FEW));
     match (instance.role, answers) {
         (Role::Master, Serves::Yes) if refuses => Some(Serves::No),
         (Role::Master, answers) => Some(answers),
-        // The role of this member is unknown. If no NameServer has a master for its group, there is none.
-        (Role::Member, Serves::Yes) if has("no-master") && !MAY_HAVE_MASTER.into_iter().any(said) => Some(Serves::No),
+        // The role of this member is unknown. It is no master if no NameServer that its host reaches has one.
+        (Role::Member, Serves::Yes) if has("no-master") && !MAY_HAVE_MASTER.into_iter().any(has) => Some(Serves::No),
         (Role::Member, Serves::Yes) => Some(Serves::Unknown),
         (Role::Member, answers) => Some(answers),
         _ => None,
@@ -211,11 +209,11 @@ mod tests {
         assert_eq!(judged(views.clone()), (Verdict::Down, vec!["down: no master accepts messages".to_owned()]));
         for id in MAY_HAVE_MASTER {
             let mut views = views.clone();
-            let it = at(&mut views, 1, 2);
-            let said = if id == finding::NAMESRV_UNREACHABLE.id { &mut it.warnings } else { &mut it.reasons };
-            said.push(crate::vocabulary::cause(id, "", ""));
+            at(&mut views, 1, 2).reasons.push(crate::vocabulary::cause(id, "", ""));
             assert_eq!(judged(views).0, Verdict::Degraded, "{id}");
         }
+        at(&mut views, 1, 2).warnings.push(crate::vocabulary::cause(finding::NAMESRV_UNREACHABLE.id, "", ""));
+        assert_eq!(judged(views).0, Verdict::Down, "a lost host takes its NameServer with it");
     }
 
     #[test]
