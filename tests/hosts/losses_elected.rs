@@ -62,6 +62,14 @@ pub fn the_last_member_in_sync_fetches_its_lost_tail_from_a_running_one(lab: &mu
     logs_agree(lab, GROUP, [master, other]);
 }
 
+/// So few messages fill no four pages, which RocketMQ waits for by default.
+pub fn a_few_messages_reach_the_disks_before_all_hosts_lose_their_power(lab: &mut Lab) {
+    let (sent, hosts) = (lab.send_with("Kept", "few", 3, "kind=few"), ["vm1", "vm2", "vm3"]);
+    hosts.iter().for_each(|host| lab.vm(host).power_off());
+    until_back(lab, &hosts);
+    lab.receive_all("Kept", "few", &sent);
+}
+
 /// DLedger promises no more than this. A member that lost the end of its log may be elected with the vote of another
 /// that lacks it too.
 pub fn a_dledger_group_whose_hosts_lose_their_power_serves_again(lab: &mut Lab) {

@@ -186,14 +186,19 @@ pub(super) fn served_metrics_port(config: &BTreeMap<String, String>, seat: &Seat
 /// `CommitLog.asyncPutMessage`, `ReplicasInfoManager.electMaster`).
 fn in_controller_mode(others: &Others<'_>) -> Vec<(&'static str, String)> {
     let (all, least) = (others.members.len(), least_in_sync(others.members.len()));
-    vec![
+    let mut lines = vec![
         ("enableControllerMode", "true".to_owned()),
         ("controllerAddr", address_list(others.controllers)),
         ("allAckInSyncStateSet", "true".to_owned()),
         ("totalReplicas", all.to_string()),
         ("inSyncReplicas", least.to_string()),
         ("minInSyncReplicas", least.to_string()),
-    ]
+    ];
+    if least > 1 {
+        // No send waits for a disk. By default the last 16 KiB stay in every member's page cache for up to 10 s.
+        lines.extend([("flushCommitLogLeastPages", "0".to_owned()), ("flushIntervalCommitLog", "10".to_owned())]);
+    }
+    lines
 }
 
 fn in_dledger_mode(seat: &BrokerSeat, others: &Others<'_>) -> Vec<(&'static str, String)> {
