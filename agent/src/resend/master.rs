@@ -3,8 +3,8 @@
 use super::ResendError;
 use crate::rocketmq::remoting::{Broker, Perm, TopicConfig};
 use rocketmq_agent_domain::{
-    health::delays,
-    resend::{Destination, Topic, delay_levels},
+    health::delays::{self, delay_levels},
+    resend::{Destination, Topic},
     vocabulary::BrokerName,
 };
 use std::collections::BTreeMap;

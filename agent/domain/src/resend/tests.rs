@@ -2,6 +2,7 @@ use super::{
     record::{ENDED_HALVES, HALF, SCHEDULE, TIMER},
     *,
 };
+use crate::health::delays::delay_levels;
 
 const STORED: Timestamp = Timestamp(1_000_000);
 const TO_ORDERS: &str = "REAL_TOPIC=Orders REAL_QID=2";

@@ -52,6 +52,10 @@ meanings! {
         "A consumer group has more dead letters than max_dead_letters." => "消费组的死信多于 max_dead_letters。",
         "These messages failed all their retries. RocketMQ does not deliver them again, and retention deletes them." => "这些消息的所有重试都失败了。RocketMQ 不再投递它们，过期后会删除。",
         "Mend the consumer, then read the topic %DLQ%GROUP. They count until retention or `mqadmin deleteTopic` removes them." => "修好消费者，然后读取主题 %DLQ%GROUP。在过期或被 `mqadmin deleteTopic` 删除之前，它们一直计入。";
+    "delays-stalled":
+        "The master has delivered no message of a delay level for a minute, although one is due." => "某个延迟级别有消息已到期，主节点却一分钟没有投递。",
+        "The messages are stored, but consumers do not get them. Retries of push consumers use these levels too." => "消息已经存储，但消费者收不到。push 消费者的重试也使用这些级别。",
+        "Restart the broker. RocketMQ 4.x silently stops a level that runs out of memory, so raise heap and direct_memory if it happens again." => "重启这个 broker。RocketMQ 4.x 在内存不足时会悄悄停止一个级别，所以如果再次发生，请增大 heap 和 direct_memory。";
     "disk-fills":
         "At its present growth, the disk of the store will soon be 90 % full." => "按最近的速度，存储所在的磁盘很快会用到 90%。",
         "From 85 % on RocketMQ deletes messages before they expire. At 90 % it accepts no more." => "超过 85% 时 RocketMQ 会提前删除未过期的消息，到 90% 就不再接收。",
@@ -268,10 +272,6 @@ meanings! {
         "The controllers did not say which members of the group are in sync." => "无法向 controller 询问组里谁是同步的。",
         "It is unknown which members could be elected." => "不知道谁可以当选。",
         "Check the controllers: `rocketmq-agent status`." => "查看 controller：`rocketmq-agent status`。";
-    "delays-stalled":
-        "The master has delivered no message of a delay level for a minute, although one is due." => "某个延迟级别有消息已到期，主节点却一分钟没有投递。",
-        "The messages are stored, but consumers do not get them. Retries of push consumers use these levels too." => "消息已经存储，但消费者收不到。push 消费者的重试也使用这些级别。",
-        "Restart the broker. RocketMQ 4.x silently stops a level that runs out of memory, so raise heap and direct_memory if it happens again." => "重启这个 broker。RocketMQ 4.x 在内存不足时会悄悄停止一个级别，所以如果再次发生，请增大 heap 和 direct_memory。";
     "timer-behind":
         "The master delivers timer messages more than a minute late, or not at all." => "主节点投递定时消息晚了一分钟以上，或者完全不投递。",
         "The messages are stored, but consumers do not get them. Retries of POP consumers wait too." => "消息已经存储，但消费者收不到。POP 消费者的重试也在等待。",
