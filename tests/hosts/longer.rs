@@ -274,10 +274,7 @@ pub fn repairs() -> Vec<Suite<Lab>> {
         },
         Suite {
             name: "losses-controller",
-            lab: || {
-                let lab = Lab::new("bookworm", "5.5.0", "controller", &["vm1", "vm2", "vm3"]);
-                lab.with_sections(losses_elected::CONTROLLERS)
-            },
+            lab: losses_elected::lab,
             claims: claims![Lab:
                 losses_elected::the_package_and_one_file_bring_up_a_group_that_elects_its_master,
                 losses_elected::a_group_of_controllers_whose_hosts_lose_their_power_keeps_what_was_acknowledged,
@@ -286,10 +283,7 @@ pub fn repairs() -> Vec<Suite<Lab>> {
         },
         Suite {
             name: "losses-members",
-            lab: || {
-                let lab = Lab::new("bookworm", "5.5.0", "controller", &["vm1", "vm2", "vm3"]);
-                lab.with_sections(losses_elected::CONTROLLERS)
-            },
+            lab: losses_elected::lab,
             claims: claims![Lab:
                 losses_elected::the_package_and_one_file_bring_up_a_group_that_elects_its_master,
                 losses_elected::the_last_member_in_sync_fetches_its_lost_tail_from_a_running_one,

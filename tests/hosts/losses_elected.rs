@@ -15,6 +15,10 @@ const GROUP: &str = "broker-a";
 pub const CONTROLLERS: &str =
     "[controller]\nheap = \"128M\"\njava_options = [\"-XX:TieredStopAtLevel=1\", \"-Dtls.server.mode=disabled\"]\n";
 
+pub fn lab() -> Lab {
+    Lab::new("bookworm", "5.5.0", "controller", &["vm1", "vm2", "vm3"]).with_sections(CONTROLLERS)
+}
+
 pub fn the_package_and_one_file_bring_up_a_group_that_elects_its_master(lab: &mut Lab) {
     lab.install_everywhere();
     lab.until_ready();
