@@ -41,7 +41,10 @@ pub fn opening(lab: &mut Lab, recorder: &Recorder, step: &Step) -> Errand {
             let host = hosts.find(|host| instances(&recorder.report(host), host).any(is_slave)).unwrap_or(other);
             return (host, format!("resync {target} --yes --wait"));
         }
-        Action::RollOut => apply(swapped(&vm.read(FILE), "\"256M\"", "\"264M\""), " --wait"),
+        Action::RollOut => {
+            let heaps = [("\"256M\"", "\"264M\""), ("\"512M\"", "\"520M\"")];
+            apply(heaps.iter().fold(vm.read(FILE), |text, (one, other)| swapped(&text, one, other)), " --wait")
+        }
         Action::Trial => {
             let text = vm.read(FILE).replacen(DATA_KEY, &format!("{DATA_KEY}fileReservedTime = 71\n"), 1);
             apply(text, " --confirm-within 1m")
