@@ -4,7 +4,7 @@ use crate::{
     lab::{LONG, Lab, Sender, is_running, kill_9, poll, until},
     rollout::with_file,
 };
-use rocketmq_agent_domain::rocketmq::online::IN_SYNC_REPLICAS;
+use rocketmq_agent_domain::rocketmq::online::{IN_SYNC_REPLICAS, OnlineConfig, OnlineKey};
 use std::{fs, time::Instant};
 
 const BROKERS: [(&str, &str); 4] = [("vm1", "broker-a"), ("vm1", "broker-b"), ("vm2", "broker-a"), ("vm2", "broker-b")];
@@ -44,6 +44,7 @@ pub fn a_changed_key_is_taken_by_brokers_that_run_on(lab: &mut Lab) {
     let plan = String::from_utf8(lab.agents[0].run(&["plan", &beside.display().to_string()]).stdout).unwrap();
     assert!(plan.contains("vm1: broker-a gets fileReservedTime = 48 without a restart\n"), "{plan}");
     assert!(plan.lines().all(|line| !line.contains("restart") || line.ends_with("without a restart")), "{plan}");
+    set_by_hand(lab, "05");
     // A key that is removed from the file must return to its default.
     for (text, value) in [(&next, "48"), (&text, "72")] {
         with_file(lab, text);
@@ -53,7 +54,16 @@ pub fn a_changed_key_is_taken_by_brokers_that_run_on(lab: &mut Lab) {
         let conf = fs::read_to_string(lab.folder("vm1", "broker-a").join("conf/broker.conf")).unwrap();
         assert_eq!(conf.contains("fileReservedTime=48"), value == "48", "{conf}");
     }
+    assert!(lab.until_reason("vm1", "broker-a", "config-unnamed").contains("deleteWhen = \"05\""));
+    set_by_hand(lab, "04");
     assert_eq!(lab.pids(), before);
+}
+
+/// Sets a key that the file does not name.
+fn set_by_hand(lab: &Lab, hour: &str) {
+    let mut change = OnlineConfig::default();
+    change.set(OnlineKey::DeleteWhen, hour).unwrap();
+    lab.wait(lab.broker("vm1", "broker-a").update_config(&change)).unwrap();
 }
 
 pub fn the_list_of_namesrvs_changes_under_brokers_that_run_on(lab: &mut Lab) {

@@ -242,7 +242,8 @@ impl Prober {
                 Some(kept) => (Fact::Known(kept.config.clone()), None),
                 None => match broker.config().await {
                     Ok(config) => {
-                        let live: BTreeSet<&str> = expected.live.keys().map(|key| key.name()).collect();
+                        let online = expected.live.keys().chain(expected.unnamed.keys());
+                        let live: BTreeSet<&str> = online.map(|key| key.name()).collect();
                         let is_ours = |key: &String| {
                             WATCHED.contains(&key.as_str())
                                 || expected.config.contains_key(key)

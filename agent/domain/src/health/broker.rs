@@ -15,7 +15,7 @@ use super::{
 use crate::{
     cluster_file::choices::SyncPolicy,
     desired::{ExpectedBroker, Instance, Partner, send_fence},
-    rocketmq::online::{IN_SYNC_REPLICAS, PERMISSION},
+    rocketmq::online::{IN_SYNC_REPLICAS, OnlineKey, PERMISSION, SEND_QUEUE},
     vocabulary::{Cause, Fact, Role, Size},
 };
 use std::fmt::Display;
@@ -110,7 +110,8 @@ fn judge_config(expected: &ExpectedBroker, facts: &BrokerFacts, report: &mut Ins
         findings.warnings.push(finding::FLUSH_EXPOSED.with(&[("instance", &report.instance)]));
     }
     for (key, default) in &expected.unnamed {
-        if let Some(found) = effective.get(key.name()).filter(|found| *found != default) {
+        let is_from_agent = |found: &str| *key == OnlineKey::WaitTimeMillsInSendQueue && found == SEND_QUEUE[1];
+        if let Some(found) = effective.get(key.name()).filter(|found| *found != default && !is_from_agent(found)) {
             let values: [(&str, &dyn Display); 3] = [("key", &key.name()), ("found", found), ("default", default)];
             findings.warnings.push(finding::CONFIG_UNNAMED.with(&values));
         }

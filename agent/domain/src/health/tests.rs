@@ -185,6 +185,7 @@ fn a_key_that_the_file_does_not_name_may_be_another_and_that_is_said() {
     let report = judged("2m-2s-sync", "broker-a", |facts| {
         let Fact::Known(config) = &mut facts.config else { panic!() };
         config.insert("fileReservedTime".to_owned(), "1".to_owned());
+        config.insert("waitTimeMillsInSendQueue".to_owned(), "1000".to_owned());
     });
     assert_eq!((report.state, ids(&report.warnings)), (State::Ready, vec!["config-unnamed"]));
     let said = "it runs with fileReservedTime = \"1\", which cluster.toml does not set (RocketMQ's default is \"72\")";

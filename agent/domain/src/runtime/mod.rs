@@ -20,7 +20,7 @@ use crate::{
         permission::FenceNote,
         report::HostReport,
     },
-    rocketmq::online::{Due, Live, OnlineConfig, OnlineKey, due},
+    rocketmq::online::{Due, Live, OnlineConfig, OnlineKey, SEND_QUEUE, due},
     vocabulary::{Fact, HostName},
 };
 use std::{collections::BTreeMap, time::Duration};
@@ -28,10 +28,6 @@ use std::{collections::BTreeMap, time::Duration};
 /// The keys that a broker reports.
 pub type Config = BTreeMap<String, String>;
 
-/// For so many milliseconds a send may wait for a thread: by RocketMQ's default, and on a sync broker whose file does not
-/// say. A JVM that starts beside a master can stall it for longer than 200 ms, and no client repeats an asynchronous send
-/// that is refused as "broker busy". Clients wait 3 s.
-const SEND_QUEUE: [&str; 2] = ["200", "1000"];
 /// For so many milliseconds an elected master waits for a silent slave, if its file does not say. RocketMQ's 20 s and the
 /// end of the [`quorum`] would make a lost slave cost more than a lost master. An idle slave reports every 5 s.
 const SILENT_SLAVE: &str = "12000";

@@ -12,6 +12,11 @@ use std::{collections::BTreeMap, fmt, net::SocketAddr, str::FromStr};
 /// The value of `startAcceptSendRequestTimeStamp` with which the agent holds back sends: 1 January 2100. The agent
 /// recognises its own fence by it.
 pub const FENCED: &str = "4102444800000";
+
+/// For so many milliseconds a send may wait for a thread: by RocketMQ's default, and on a sync broker whose file does not
+/// say. A JVM that starts beside a master can stall it for longer than 200 ms, and no client repeats an asynchronous send
+/// that is refused as "broker busy". Clients wait 3 s.
+pub const SEND_QUEUE: [&str; 2] = ["200", "1000"];
 /// The key in broker.conf that masks the permission of all topics in the route.
 pub const PERMISSION: &str = OnlineKey::BrokerPermission.name();
 /// The key in broker.conf of 5.x: how many members must have a message before its send is acknowledged.
