@@ -287,6 +287,7 @@ pub fn repairs() -> Vec<Suite<Lab>> {
             claims: claims![Lab:
                 losses_elected::the_package_and_one_file_bring_up_a_group_that_elects_its_master,
                 losses_elected::the_last_member_in_sync_fetches_its_lost_tail_from_a_running_one,
+                losses_elected::a_lost_tail_is_fetched_from_a_running_member_whose_agent_is_silent,
                 losses_elected::a_few_messages_reach_the_disks_before_all_hosts_lose_their_power,
             ],
         },

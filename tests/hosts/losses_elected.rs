@@ -66,6 +66,30 @@ pub fn the_last_member_in_sync_fetches_its_lost_tail_from_a_running_one(lab: &mu
     logs_agree(lab, GROUP, [master, other]);
 }
 
+/// The third member is stopped, so that only the broker without an agent has the tail.
+pub fn a_lost_tail_is_fetched_from_a_running_member_whose_agent_is_silent(lab: &mut Lab) {
+    share_a_secret(lab);
+    let master = lab.master_of(GROUP);
+    let slaves: Vec<&str> = ["vm1", "vm2", "vm3"].into_iter().filter(|it| *it != master).collect();
+    let (other, third) = (slaves[0], slaves[1]);
+    lab.host(third).ok(&["rocketmq-agent", "stop", GROUP, "--now"]);
+    let sender = Sender::start(lab, "Kept", "silent", 200);
+    sender.until_acknowledged(400);
+    let sent = sender.stop_with_retries();
+    lab.host(master).drops_what_comes_to(Some(10912));
+    lab.until_reason(master, GROUP, "too-few-in-sync");
+    lab.host(other).ok(&["systemctl", "stop", "rocketmq-agent"]);
+    lose_power_and_tail(lab, master, GROUP, other);
+    lab.host(master).drops_what_comes_to(None);
+    lab.vm(master).boot();
+    assert_eq!(lab.master_of(GROUP), master);
+    lab.host(other).ok(&["systemctl", "start", "rocketmq-agent"]);
+    lab.host(third).ok(&["rocketmq-agent", "start", GROUP]);
+    lab.until_ready();
+    lab.receive_all("Kept", "silent", &sent.acknowledged);
+    logs_agree(lab, GROUP, [master, other]);
+}
+
 /// So few messages fill no four pages, which RocketMQ waits for by default.
 pub fn a_few_messages_reach_the_disks_before_all_hosts_lose_their_power(lab: &mut Lab) {
     let (sent, hosts) = (lab.send_with("Kept", "few", 3, "kind=few"), ["vm1", "vm2", "vm3"]);

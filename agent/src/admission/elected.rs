@@ -4,6 +4,7 @@
 
 use super::{
     Admission,
+    broker_log::BrokerLog,
     channel::{self, Channel},
     fork::Redelivery,
     repair,
@@ -246,16 +247,28 @@ impl<'c> Candidate<'c> {
     /// Takes what a running member that is not in sync has behind this log, because it would cut that off after the
     /// election. A stopped one sets it aside before its start. No member outside the set holds up an election.
     async fn fetch_from_outsider(&self, host: &HostName, tries: &mut Tries) -> anyhow::Result<()> {
-        let seeker = self.seeker(Role::Master, host);
-        let Some(log) = self.channel(host)?.log else { return Ok(()) };
-        let Ok(Ok(other)) = timeout(TIMEOUT, log.extent()).await else { return Ok(()) };
-        if other.running && other.timeline == self.timeline {
+        let (seeker, channel) = (self.seeker(Role::Master, host), self.channel(host)?);
+        let Some(log) = &channel.log else { return Ok(()) };
+        if let Ok(Ok(other)) = timeout(TIMEOUT, log.extent()).await {
+            if !other.running || other.timeline != self.timeline {
+                return Ok(());
+            }
             // It cuts off half a message itself, so the repair need not restart it.
             let other = Extent { running: false, ..other };
-            match repair::master(self.admission, &seeker, &log, seeker.extent().await?, &other, tries).await {
+            match repair::master(self.admission, &seeker, log, seeker.extent().await?, &other, tries).await {
                 Err(PairError::Other(error)) => warn!("cannot read the log on {host}: {}", error.in_words()),
-                attempt => drop(settle(attempt?, host, tries)),
+                attempt => {
+                    settle(attempt?, host, tries);
+                    return Ok(());
+                }
             }
+        }
+        let (own, log) = (seeker.extent().await?, BrokerLog::new(channel.broker.clone()));
+        let Some(other) = channel.broker_extent().await.filter(|it| it.end > own.end) else { return Ok(()) };
+        let why = text!("its agent does not answer", "它的 agent 没有应答");
+        match self.admission.take_back(&seeker, &log, &own, &other, &why, tries).await {
+            Err(PairError::Other(error)) => warn!("cannot read from the broker on {host}: {}", error.in_words()),
+            attempt => drop(settle(attempt?, host, tries)),
         }
         Ok(())
     }

@@ -60,7 +60,7 @@ impl Admission {
     }
 
     /// Lets a master take what only its running slave has from that broker.
-    async fn take_back(
+    pub(super) async fn take_back(
         &self,
         seeker: &Seeker<'_>,
         log: &BrokerLog,
