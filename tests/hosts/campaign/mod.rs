@@ -60,6 +60,15 @@ fn minutes(name: &str, default: u32) -> Duration {
     Duration::from_secs(60 * u64::from(number(name, default)))
 }
 
+/// Returns the last commit that changed the product. Runs on one such commit add up.
+fn product_commit() -> String {
+    let git = |words: &[&str]| {
+        let product = ["--", "agent", "conf", "packaging", "systemd", "Cargo.toml", "Cargo.lock"];
+        vm::text(&Command::new("git").current_dir(root()).args(words).args(product).output().unwrap()).trim().to_owned()
+    };
+    git(&["log", "-1", "--format=%h"]) + if git(&["status", "--short"]).is_empty() { "" } else { "-dirty" }
+}
+
 impl Campaign {
     fn from_environment() -> Result<Self, String> {
         let (seed, mode) = (number("SEED", fastrand::u32(..1_000_000)).into(), variable("MODE"));
@@ -87,10 +96,7 @@ impl Campaign {
         let release = cluster.release.as_ref().map(|it| format!("-{it}")).unwrap_or_default();
         let name = format!("{mode}-{version}-{seed}{release}{}", if is_by_hand { "-by-hand" } else { "" });
         let folder = root().join("target/campaign").join(name);
-        let commit =
-            Command::new("git").current_dir(root()).args(["describe", "--always", "--dirty"]).output().unwrap();
-        let commit = vm::text(&commit).trim().to_owned();
-        Ok(Self { cluster, seed, schedule, time: minutes("MINUTES", 60), folder, commit })
+        Ok(Self { cluster, seed, schedule, time: minutes("MINUTES", 60), folder, commit: product_commit() })
     }
 
     /// Runs a schedule on a new cluster, and writes its history, page and logs into a folder. Returns what ran, and the
