@@ -14,6 +14,8 @@ pub struct Ledger {
     to_retry: HashSet<String>,
     /// The number of acknowledged sends of each group.
     pub by_group: BTreeMap<String, usize>,
+    /// The groups that the synchronous sender has reached. Unlike ordered sends, these show what its route has.
+    pub route: BTreeSet<String>,
     /// The number of failed sends of each kind, and the last reason.
     pub failed: BTreeMap<String, (usize, String)>,
     /// The number of all deliveries, with retries.
@@ -53,7 +55,9 @@ impl Ledger {
             "OK" => {
                 // A transaction that is rolled back promises no delivery.
                 self.acknowledged.extend((kind(body) != "rollback").then(|| body.to_owned()));
-                *self.by_group.entry(rest.split(' ').next().unwrap_or_default().to_owned()).or_default() += 1;
+                let group = rest.split(' ').next().unwrap_or_default();
+                *self.by_group.entry(group.to_owned()).or_default() += 1;
+                self.route.extend((kind(body) == "sync").then(|| group.to_owned()));
             }
             "FAILED" => {
                 let (count, reason) = self.failed.entry(kind(body).to_owned()).or_default();

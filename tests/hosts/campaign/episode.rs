@@ -13,6 +13,7 @@ use crate::{
     lab::Lab,
     ledger::kind,
     model::schedule::{Action, Step},
+    real::until,
     workload::{STALLED, Workload, set_aside},
 };
 use std::{
@@ -78,6 +79,9 @@ impl<'l> Run<'l> {
 
     /// Returns whether the cluster has become whole again.
     pub fn episode(&mut self, steps: &[Step]) -> bool {
+        if steps.len() == 1 {
+            self.until_route_is_whole();
+        }
         self.recorder.note("EPISODE");
         self.operator = Operator::default();
         let moments = steps.iter().enumerate().flat_map(|(at, it)| [(it.at, false, at), (it.at + it.lasts, true, at)]);
@@ -110,6 +114,14 @@ impl<'l> Run<'l> {
             outcome.as_ref().map_or_else(|why| why.as_str(), |()| "whole")
         );
         outcome.is_ok()
+    }
+
+    /// A client keeps a route for 30 s. If that lacks a master, the row of a single fault would show the cost of two.
+    fn until_route_is_whole(&mut self) {
+        self.clients.ledger().route.clear();
+        until(RECOVERY, "the client sends to every group", || {
+            self.groups.iter().all(|group| self.clients.ledger().route.contains(*group))
+        });
     }
 
     /// Returns how long it has waited. A conversion gives up when a host is silent, and the operator then types it again.
