@@ -9,12 +9,14 @@ use crate::{
     host::{clock, files::FileError},
     rocketmq::remoting::{Broker, OutgoingMessage, RemotingError, ResponseCode, SendStatus},
 };
+use futures_util::future::join_all;
 use rocketmq_agent_domain::{
     language::Text,
-    resend::{Destination, Fate, Obstacle, Progress, fate},
+    resend::{Destination, Fate, Obstacle, Progress, Resend, fate},
     vocabulary::{BrokerName, chain},
 };
 use std::{
+    collections::BTreeSet,
     fs::{File, TryLockError},
     io,
     path::{Path, PathBuf},
@@ -25,6 +27,9 @@ use std::{
 /// at most these sends. A file of millions of records has a large journal, and takes a thousandth of them instead.
 const BATCH: u64 = 256;
 const BATCH_TIME: Duration = Duration::from_secs(2);
+/// So many messages and bytes are read ahead. The first of each queue are sent together, so a queue keeps its order.
+const WINDOW: usize = 64;
+const WINDOW_BYTES: usize = 4 << 20;
 /// Answers that are about one message. Every other refusal is about the master, and may end.
 const FOR_GOOD: [ResponseCode; 5] = [
     ResponseCode::MESSAGE_ILLEGAL,
@@ -126,40 +131,72 @@ impl Sender<'_> {
         // Send nothing that could not be recorded.
         self.journal.write(file)?;
         let (mut recorded, mut since) = (self.journal.progress.sent, Instant::now());
-        let mut reader = Reader::open(file)?;
-        while let Some(entry) = reader.read()? {
-            if self.journal.settled.contains(entry.number) {
-                continue;
+        let (mut reader, mut window) = (Reader::open(file)?, Vec::new());
+        loop {
+            self.read_ahead(&mut reader, &destination, &mut window)?;
+            let mut queues = BTreeSet::new();
+            let round: Vec<_> = window.extract_if(.., |(_, to)| queues.insert((to.topic.clone(), to.queue))).collect();
+            if round.is_empty() {
+                return Ok(());
             }
-            if self.journal.progress.sent - recorded >= batch || since.elapsed() >= BATCH_TIME {
+            if self.journal.progress.sent - recorded + round.len() as u64 > batch || since.elapsed() >= BATCH_TIME {
                 self.journal.write(file)?;
                 master::unfenced(self.master, group).await?;
                 (recorded, since) = (self.journal.progress.sent, Instant::now());
             }
-            match self.send(&entry, &destination).await? {
-                None => self.journal.settled.insert(entry.number),
-                Some(obstacle) => self.journal.progress.keep(obstacle, entry.record().real_topic()),
+            self.send_round(round).await?;
+        }
+    }
+
+    /// Fills the window with the next messages to send, and notes what becomes of the records between them.
+    fn read_ahead(
+        &mut self,
+        reader: &mut Reader,
+        destination: &Destination,
+        window: &mut Vec<(Entry, Resend)>,
+    ) -> Result<(), ResendError> {
+        while window.len() < WINDOW
+            && window.iter().map(|(entry, _)| entry.bytes.len()).sum::<usize>() < WINDOW_BYTES
+            && let Some(entry) = reader.read()?
+        {
+            if self.journal.settled.contains(entry.number) {
+                continue;
+            }
+            match fate(&entry.record(), destination, self.journal.with_ordered, clock::now()) {
+                Fate::Send(resend) => window.push((entry, resend)),
+                Fate::Keep(obstacle) => self.journal.progress.keep(obstacle, entry.record().real_topic()),
+                Fate::Skip => self.journal.settled.insert(entry.number),
             }
         }
         Ok(())
     }
 
-    /// Sends a message if it has to be sent. Returns why it is kept, if it is.
-    async fn send(&mut self, entry: &Entry, destination: &Destination) -> Result<Option<Obstacle>, ResendError> {
-        let resend = match fate(&entry.record(), destination, self.journal.with_ordered, clock::now()) {
-            Fate::Send(resend) => resend,
-            Fate::Keep(obstacle) => return Ok(Some(obstacle)),
-            Fate::Skip => return Ok(None),
-        };
-        match self.master.send(OutgoingMessage::again(&entry.message, resend)).await {
-            Ok(outcome) if outcome.status == SendStatus::SendOk => {
-                self.journal.progress.sent += 1;
-                Ok(None)
+    /// Sends messages at the same time. It notes every answer before it returns the first error.
+    async fn send_round(&mut self, round: Vec<(Entry, Resend)>) -> Result<(), ResendError> {
+        let sends =
+            round.iter().map(|(entry, to)| send(self.master, OutgoingMessage::again(&entry.message, to.clone())));
+        let mut ended = Ok(());
+        for ((entry, _), answer) in round.iter().zip(join_all(sends).await) {
+            match answer {
+                Ok(None) => {
+                    self.journal.progress.sent += 1;
+                    self.journal.settled.insert(entry.number);
+                }
+                Ok(Some(obstacle)) => self.journal.progress.keep(obstacle, entry.record().real_topic()),
+                Err(error) => ended = ended.and(Err(error)),
             }
-            Ok(outcome) => Err(ResendError::Unacknowledged(outcome.status)),
-            Err(RemotingError::Unsendable { .. }) => Ok(Some(Obstacle::Refused)),
-            Err(error) if error.response_code().is_some_and(|it| FOR_GOOD.contains(&it)) => Ok(Some(Obstacle::Refused)),
-            Err(error) => Err(error.into()),
         }
+        ended
+    }
+}
+
+/// Sends a message. Returns why it is kept, if it is.
+async fn send(master: &Broker, message: OutgoingMessage) -> Result<Option<Obstacle>, ResendError> {
+    match master.send(message).await {
+        Ok(outcome) if outcome.status == SendStatus::SendOk => Ok(None),
+        Ok(outcome) => Err(ResendError::Unacknowledged(outcome.status)),
+        Err(RemotingError::Unsendable { .. }) => Ok(Some(Obstacle::Refused)),
+        Err(error) if error.response_code().is_some_and(|it| FOR_GOOD.contains(&it)) => Ok(Some(Obstacle::Refused)),
+        Err(error) => Err(error.into()),
     }
 }

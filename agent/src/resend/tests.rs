@@ -124,6 +124,17 @@ async fn only_send_ok_counts_and_the_next_attempt_continues_there() {
 }
 
 #[tokio::test]
+async fn queues_are_sent_side_by_side_and_each_keeps_its_order() {
+    let world = World::new(&[("T", "a"), ("T", "b"), ("U", "x"), ("U", "y")]).await;
+    world.script.lock().unwrap().topics.push("U");
+    world.script.lock().unwrap().codes = [ResponseCode::FLUSH_SLAVE_TIMEOUT.0].into();
+    assert!(matches!(world.attempt().await, Err(ResendError::Unacknowledged(_))));
+    assert_eq!(world.got(), "ax");
+    assert_eq!(world.attempt().await.unwrap().sent, 4);
+    assert_eq!(world.got(), "axayb");
+}
+
+#[tokio::test]
 async fn a_fenced_master_and_a_second_sender_get_nothing() {
     let world = World::new(&[("T", "a")]).await;
     world.script.lock().unwrap().is_fenced = true;
