@@ -79,9 +79,11 @@ impl Replication {
         self.track.see(Fact::Known(is_there))
     }
 
-    /// Returns how many new connections were seen in the last three minutes.
-    pub(super) fn reconnects(&mut self) -> usize {
-        self.made.retain(|at| at.elapsed() < COUNTED);
+    /// Returns how many new connections were seen in the last three minutes. The count begins anew when the other
+    /// member is away, because its restart is the cure for a loop.
+    pub(super) fn reconnects(&mut self, other_answers: bool) -> usize {
+        let is_away = !other_answers && matches!(self.track, Track::Missing);
+        self.made.retain(|at| !is_away && at.elapsed() < COUNTED);
         self.made.len()
     }
 }
@@ -231,11 +233,20 @@ mod tests {
             let _slave = TcpStream::connect(address).unwrap();
             let listed = Sockets::read().unwrap().established(address);
             replication.see(own, Fact::Known(listed));
-            assert_eq!(replication.reconnects(), round);
+            assert_eq!(replication.reconnects(true), round);
             replication.see(own, Fact::Known(vec![]));
         }
         replication.made = vec![Instant::now().checked_sub(COUNTED).unwrap()];
-        assert_eq!(replication.reconnects(), 0);
+        assert_eq!(replication.reconnects(true), 0);
+    }
+
+    #[test]
+    fn a_restart_of_the_other_member_ends_the_count_and_a_late_answer_does_not() {
+        let mut replication =
+            Replication { track: Track::Standing, made: vec![Instant::now(); 6], ..Default::default() };
+        assert_eq!(replication.reconnects(false), 6);
+        replication.see(0, Fact::Known(vec![]));
+        assert_eq!([true, false, true].map(|answers| replication.reconnects(answers)), [6, 0, 0]);
     }
 
     #[test]

@@ -166,7 +166,7 @@ impl Prober {
         let own = facts.runtime.known().map(|own| own.max_offset);
         let replication = self.replication.entry(name.clone()).or_default().iter_mut();
         for ((pair, partner), replication) in facts.pairs.iter_mut().zip(&expected.partners).zip(replication) {
-            pair.ha_reconnects = replication.reconnects();
+            pair.ha_reconnects = replication.reconnects(pair.partner.known().is_some());
             if let (Some(own), Fact::Known(partner_has)) = (own, &pair.partner) {
                 let other = partner_has.max_offset;
                 let (slave, master) = if expected.master().is_some() { (own, other) } else { (other, own) };
