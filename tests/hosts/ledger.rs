@@ -14,7 +14,7 @@ pub struct Ledger {
     to_retry: HashSet<String>,
     /// The number of acknowledged sends of each group.
     pub by_group: BTreeMap<String, usize>,
-    /// The groups that the synchronous sender has reached. Unlike ordered sends, these show what its route has.
+    /// The groups that the synchronous sender has reached. The transactional one has a route of its own.
     pub route: BTreeSet<String>,
     /// The number of failed sends of each kind, and the last reason.
     pub failed: BTreeMap<String, (usize, String)>,

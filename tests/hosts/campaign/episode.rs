@@ -191,6 +191,9 @@ impl<'l> Run<'l> {
             damages.filter(|_| !self.is_by_hand()).map(|it| self.lab.host(&it.host).name).collect();
         let (calm, mut errands) = (Instant::now(), BTreeMap::<String, Instant>::new());
         let (mut acknowledged, mut looked) = (self.clients.ledger().by_group.clone(), Instant::now());
+        // These drain and restart the JVMs one by one, and begin only when the cluster has recovered.
+        let rolls = steps.iter().any(|it| matches!(it.action, Action::Upgrade | Action::RollOut));
+        let limit = if rolls { 2 * RECOVERY } else { RECOVERY };
         loop {
             self.tick();
             if looked.elapsed() < Duration::from_secs(3) || calm.elapsed() < STALE {
@@ -213,7 +216,7 @@ impl<'l> Run<'l> {
                 return Ok(());
             };
             let waited = errands.values().max().unwrap_or(&calm).elapsed();
-            if waited > if self.is_by_hand() { RECOVERY_BY_HAND } else { RECOVERY } {
+            if waited > if self.is_by_hand() { RECOVERY_BY_HAND } else { limit } {
                 return Err(trouble);
             } else if waited > PATIENCE[0] && self.terminals.is_empty() {
                 self.operator.attend(self.lab, &self.recorder, |it| !it.is_last_resort || waited > PATIENCE[1]);
