@@ -193,7 +193,11 @@ impl<'l> Run<'l> {
         let (mut acknowledged, mut looked) = (self.clients.ledger().by_group.clone(), Instant::now());
         // These drain and restart the JVMs one by one, and begin only when the cluster has recovered.
         let rolls = steps.iter().any(|it| matches!(it.action, Action::Upgrade | Action::RollOut));
-        let limit = if rolls { 2 * RECOVERY } else { RECOVERY };
+        let limit = match (self.is_by_hand(), rolls) {
+            (true, _) => RECOVERY_BY_HAND,
+            (false, true) => 2 * RECOVERY,
+            (false, false) => RECOVERY,
+        };
         loop {
             self.tick();
             if looked.elapsed() < Duration::from_secs(3) || calm.elapsed() < STALE {
@@ -216,7 +220,7 @@ impl<'l> Run<'l> {
                 return Ok(());
             };
             let waited = errands.values().max().unwrap_or(&calm).elapsed();
-            if waited > if self.is_by_hand() { RECOVERY_BY_HAND } else { limit } {
+            if waited > limit {
                 return Err(trouble);
             } else if waited > PATIENCE[0] && self.terminals.is_empty() {
                 self.operator.attend(self.lab, &self.recorder, |it| !it.is_last_resort || waited > PATIENCE[1]);
