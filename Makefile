@@ -189,6 +189,7 @@ more: hosts-tools released arm64 $(MORE_CLIENTS) $(GO_CLIENT) ## Clusters and ho
 	for name in elected unwatched clocks convert; do \
 		MODE=witness SHRINK=0 SCHEDULE=tests/hosts/campaign/$$name.schedule tests/hosts/run.sh --campaign; done
 	MODE=single SHRINK=0 SCHEDULE=tests/hosts/campaign/each.schedule tests/hosts/run.sh --campaign
+	SEED=1 SHRINK=0 SCHEDULE=tests/hosts/campaign/full-queues.schedule tests/hosts/run.sh --campaign
 
 soak: hosts-tools ## Losses of power at random moments under load, SOAK=50 of them; the same ones again: SEED=n
 	SOAK=$(or $(SOAK),50) tests/hosts/run.sh --soak $(if $(RESUME),--resume)

@@ -144,7 +144,8 @@ impl Jvm {
             metadata::run(beside()),
             metadata::heirs::run(beside()),
             metadata::offsets::run(beside()),
-            reserve::run(self.clone())
+            reserve::for_log(self.clone()),
+            reserve::for_queues(self.clone())
         );
     }
 }

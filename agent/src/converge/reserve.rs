@@ -1,11 +1,21 @@
-//! Keeps disk blocks allocated ahead of a running broker's commit log. A broker that finds its disk full acknowledges
+//! Keeps disk blocks allocated ahead of a running broker's log and queues. A broker that finds its disk full acknowledges
 //! messages that it cannot write, and the fence for a full disk comes only with the next round of the probe.
 
 use super::{Jvm, TIMEOUT};
-use crate::{host::unprivileged, store::disk_gate};
+use crate::{
+    host::unprivileged,
+    store::{disk_gate, queue_reserve},
+};
+use std::time::Duration;
+use tokio::time::Instant;
 use tracing::debug;
 
-pub(super) async fn run(mut jvm: Jvm) {
+/// The pause between two walks over the queues grows with their number, so that the walks cost the same CPU.
+const PAUSE_PER_QUEUE: Duration = Duration::from_millis(50);
+const SHORTEST_PAUSE: Duration = Duration::from_secs(5);
+const LONGEST_WALK: Duration = Duration::from_secs(120);
+
+pub(super) async fn for_log(mut jvm: Jvm) {
     let mut due = 0;
     while let Some(goal) = jvm.round().await {
         let store = goal.desired.instance(&jvm.name).and_then(|it| it.launch.store.as_ref());
@@ -21,5 +31,22 @@ pub(super) async fn run(mut jvm: Jvm) {
                 end + 1
             }
         };
+    }
+}
+
+pub(super) async fn for_queues(mut jvm: Jvm) {
+    let (mut due, mut covered) = (Instant::now(), None);
+    while let Some(goal) = jvm.round().await {
+        let store = goal.desired.instance(&jvm.name).and_then(|it| it.launch.store.as_ref());
+        let end = jvm.facts().and_then(|facts| Some(facts.runtime.known()?.max_offset));
+        let Some(store) = store.filter(|_| end.is_some() && end != covered && Instant::now() >= due) else { continue };
+        let root = store.root.clone();
+        let walk = unprivileged::beside(jvm.inputs.account, LONGEST_WALK, move || queue_reserve::renew(&root)).await;
+        let queues = walk.flatten().unwrap_or_else(|error| vec![Err(error)]);
+        due = Instant::now() + SHORTEST_PAUSE.max(PAUSE_PER_QUEUE.mul_f64(queues.len() as f64));
+        covered = end;
+        if let Some(error) = queues.into_iter().find_map(Result::err) {
+            debug!(instance = %jvm.name, "{}: no room is reserved for a queue: {error}", jvm.name);
+        }
     }
 }

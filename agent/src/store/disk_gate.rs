@@ -10,7 +10,7 @@ use rustix::{
     fs::{FallocateFlags, Mode, OFlags, SeekFrom, fallocate, fstat, fsync, open, openat, seek, statvfs},
     io::Errno,
 };
-use std::{fs::File, io, os::unix::fs::FileExt};
+use std::{fs::File, io, os::unix::fs::FileExt, path::Path};
 
 /// The most bytes that are reserved for one log: what a broker that writes 50 MiB a second needs until its fence.
 const RESERVE: u64 = 256 << 20;
@@ -44,9 +44,14 @@ pub fn has_failed(store: &StoreIdentity) -> bool {
     check().is_err_and(|error| matches!(Errno::from_io_error(&error), Some(Errno::ROFS | Errno::IO)))
 }
 
-/// Allocates the disk blocks that follow `end` in the existing files of a commit log: a hundredth of the disk, and at most
-/// [`RESERVE`]. It changes no byte and no length. Returns how many bytes it has covered. The caller must run as the
-/// account that owns the files.
+/// Returns the size of a reserve in this folder: a hundredth of its disk, and at most [`RESERVE`].
+pub(super) fn budget(folder: &Path) -> io::Result<u64> {
+    let disk = statvfs(folder)?;
+    Ok(RESERVE.min(disk.f_blocks.saturating_mul(disk.f_frsize) / 100))
+}
+
+/// Allocates the disk blocks that follow `end` in the existing files of a commit log. It changes no byte and no length.
+/// Returns how many bytes it has covered. The caller must run as the account that owns the files.
 ///
 /// # Errors
 /// The disk has no room, or its file system cannot allocate ahead.
@@ -54,8 +59,7 @@ pub fn reserve(store: &StoreIdentity, end: u64) -> io::Result<u64> {
     if matches!(store.format, StoreFormat::Dledger { .. }) {
         return Ok(RESERVE);
     }
-    let disk = statvfs(&store.commit_log)?;
-    let until = end.saturating_add(RESERVE.min(disk.f_blocks.saturating_mul(disk.f_frsize) / 100));
+    let until = end.saturating_add(budget(&store.commit_log)?);
     let mut files = starts(store)?;
     files.drain(..files.partition_point(|(first, _)| *first <= end).saturating_sub(1));
     let mut covered = 0;
@@ -107,7 +111,7 @@ pub fn gap(store: &StoreIdentity, end: u64) -> Option<u64> {
 #[allow(clippy::unwrap_used)]
 mod tests {
     use super::*;
-    use std::{fs, os::unix::fs::MetadataExt, path::Path};
+    use std::{fs, os::unix::fs::MetadataExt};
 
     const SIZE: u64 = 64 << 10;
 

@@ -16,6 +16,7 @@ pub mod mark;
 pub mod master_tables;
 pub mod notes;
 pub mod offsets;
+pub mod queue_reserve;
 pub mod recovery;
 pub mod rewind;
 pub mod scrub;
