@@ -4,6 +4,7 @@ use crate::{
     commit_logs::{Log, all_logs_agree},
     lab::Lab,
     members::{PATIENCE, acknowledges, member, never, runs_as_master, until_it_has_the_topic},
+    power::until_back,
     real::{LONG, poll, until},
     silence::all_is_well,
     vm::{self, DATA},
@@ -118,4 +119,25 @@ pub fn a_promotion_with_rocksdb_keeps_the_consumer_offsets(lab: &mut Lab) {
     assert!(before.iter().all(|(queue, offset)| after.get(queue) >= Some(offset)), "{before:?} became {after:?}");
     clients.tell("start");
     all_is_well(lab, clients);
+}
+
+/// The second JVM takes the queues that it finds for flushed, and closes the store without writing them.
+pub fn what_a_killed_broker_left_in_the_page_cache_survives_a_later_power_loss(lab: &mut Lab) {
+    let mut clients = Workload::start(lab, "killed");
+    let (vm, unit) = (lab.host("vm1"), "rocketmq-broker-a.service");
+    let pid = vm.property(unit, "MainPID");
+    vm.ok(&["systemctl", "stop", "rocketmq-agent"]);
+    // The kernel writes a file back 30 s after its first change.
+    vm.ok(&["sync", "--file-system", DATA]);
+    clients.until_acknowledged_by(GROUP, 100);
+    clients.tell("pause");
+    vm.signal(pid.parse().unwrap(), "KILL");
+    until(LONG, "another JVM runs", || {
+        vm.property(unit, "MainPID") != pid && vm.property(unit, "SubState") == "running"
+    });
+    vm.ok(&["systemctl", "stop", "--no-block", unit]);
+    until(LONG, "the store is closed", || !vm.path("/var/lib/rocketmq/broker-a/store/abort").exists());
+    lab.vm("vm1").power_off();
+    until_back(lab, &["vm1"]);
+    clients.all_is_delivered(lab);
 }

@@ -38,6 +38,7 @@ pub fn of_power() -> Vec<Suite<Lab>> {
             Lab::of_the_readme("5.5.0", "2m-2s-async"),
             alone::a_consumer_that_read_a_lost_tail_skips_no_new_message,
         ),
+        suite!("killed", readme(), stores::what_a_killed_broker_left_in_the_page_cache_survives_a_later_power_loss),
         suite!("fork", readme(), silence::a_tail_that_only_the_slave_kept_is_delivered_again_without_a_command),
         suite!("strict", readme().strict(), silence::a_strict_master_waits_for_the_tail_that_only_its_slave_kept),
         suite!(

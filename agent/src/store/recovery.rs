@@ -7,7 +7,7 @@ use super::{
 };
 use crate::host::{accounts::Account, unprivileged, untrusted};
 use rocketmq_agent_domain::scrub::{Kind, lost};
-use rustix::fs::{FlockOperation, OFlags, fcntl_lock};
+use rustix::fs::{FlockOperation, OFlags, fcntl_lock, syncfs};
 use std::path::Path;
 
 /// Prepares a store as its `owner`, and logs a failure. The caller must hold the instance's lock.
@@ -16,7 +16,8 @@ pub fn prepare(store: &Path, commit_log: &Path, owner: Option<Account>) {
         if let Err(error) = elected::cover_log(store, commit_log) {
             tracing::warn!("cannot check the epochs of {}: {error:#}", store.display());
         }
-        prepare_files(store, commit_log)
+        let prepared = prepare_files(store, commit_log);
+        flush_if_unclean(store, commit_log).and(prepared)
     });
     match prepared.unwrap_or_else(|source| Err(LogError::read(store, source))) {
         Ok(0) => {}
@@ -25,6 +26,19 @@ pub fn prepare(store: &Path, commit_log: &Path, owner: Option<Account>) {
             tracing::warn!("cannot prepare {} for its recovery: {:#}", store.display(), anyhow::Error::from(error));
         }
     }
+}
+
+/// Writes what a killed broker left in the page cache. The next one takes all that it finds for flushed: it moves its
+/// checkpoint past it, and closes the store without writing it. No recovery would then rebuild it after a power loss.
+fn flush_if_unclean(store: &Path, commit_log: &Path) -> Result<(), LogError> {
+    if !store.join("abort").exists() {
+        return Ok(());
+    }
+    // Each may have a disk of its own. One call for a disk costs less than one for each of thousands of queues.
+    [commit_log, &store.join("consumequeue"), store].into_iter().try_for_each(|path| {
+        let flushed = untrusted::folder(path).and_then(|folder| Ok(syncfs(folder)?));
+        untrusted::if_there(flushed).map(drop).map_err(|source| LogError::Write { path: path.to_owned(), source })
+    })
 }
 
 fn prepare_files(store: &Path, commit_log: &Path) -> Result<usize, LogError> {
