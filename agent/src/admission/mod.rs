@@ -174,9 +174,11 @@ impl Admission {
     /// # Errors
     /// The permit cannot be written.
     pub fn grant(&self, launch: &Launch, partner: &HostName, grounds: Grounds) -> Result<(), FileError> {
-        let instance = &launch.instance;
-        let permit = Permit { at: clock::now(), partner: partner.clone(), grounds };
-        let commit_log = self.log_of(launch);
+        self.record(launch, Permit { at: clock::now(), partner: partner.clone(), grounds })
+    }
+
+    fn record(&self, launch: &Launch, permit: Permit) -> Result<(), FileError> {
+        let (instance, commit_log) = (&launch.instance, self.log_of(launch));
         let size =
             |log: &Path| unprivileged::run(self.account, || Files::open(log).ok()).ok()?.map(|it| it.file_size());
         let file_size = commit_log.as_deref().and_then(size);
@@ -316,11 +318,8 @@ impl Admission {
                 // A new broker has its first log only after its start.
                 let has_new_log = commit_log.is_none() && self.log_of(launch).is_some();
                 let is_of_older_agent = abort.is_none() && abort_of(launch).is_some();
-                if has_new_log || is_of_older_agent {
-                    self.grant(launch, &permit.partner, permit.grounds)
-                } else {
-                    Ok(())
-                }
+                // The permit keeps its time, because a new one would pass for a comparison after a crash.
+                if has_new_log || is_of_older_agent { self.record(launch, permit) } else { Ok(()) }
             }
             None if revoked.contains(name) => Ok(()),
             None => self.grant(launch, partner, Grounds::Runs),
