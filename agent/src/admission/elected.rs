@@ -263,8 +263,11 @@ impl<'c> Candidate<'c> {
                 }
             }
         }
+        let Some(other) = channel.broker_extent().await else { return Ok(()) };
         let (own, log) = (seeker.extent().await?, BrokerLog::new(channel.broker.clone()));
-        let Some(other) = channel.broker_extent().await.filter(|it| it.end > own.end) else { return Ok(()) };
+        if other.end <= own.end {
+            return Ok(());
+        }
         let why = text!("its agent does not answer", "它的 agent 没有应答");
         match self.admission.take_back(&seeker, &log, &own, &other, &why, tries).await {
             Err(PairError::Other(error)) => warn!("cannot read from the broker on {host}: {}", error.in_words()),
