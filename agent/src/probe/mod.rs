@@ -7,6 +7,7 @@ pub mod consumers;
 mod controllers;
 mod copied;
 mod figures;
+mod members;
 mod namesrvs;
 mod pairs;
 mod replication;

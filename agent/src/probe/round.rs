@@ -2,9 +2,10 @@
 
 use super::{
     Pids, Service, Services, TIMEOUT,
-    answers::{connections, lost_address, others},
+    answers::{connections, lost_address},
     controllers::Controllers,
     copied::Copied,
+    members,
     namesrvs::{Namesrvs, Views},
     pairs,
     replication::{Replication, see_all},
@@ -23,10 +24,10 @@ use crate::{
 };
 use futures_util::future::{join, join_all};
 use rocketmq_agent_domain::{
-    desired::{Desired, Elections, ExpectedBroker, Instance, send_fence},
+    desired::{Desired, ExpectedBroker, Instance, send_fence},
     health::{
         delays::{self, DelayClock},
-        facts::{BrokerFacts, HaConnection, MemberFacts, Runtime, ServiceFacts},
+        facts::{BrokerFacts, HaConnection, Runtime, ServiceFacts},
         forecast::DiskTrend,
         hang::Others,
         lag::LagClock,
@@ -258,10 +259,7 @@ impl Prober {
         };
         let offsets = async {
             let (own, partners) = pairs::ask(&self.client, &broker, expected).await;
-            let members = match &expected.elections {
-                Some(elections) => Some(self.members(expected, elections, controllers).await),
-                None => None,
-            };
+            let members = members::ask(&self.client, &broker, expected, controllers).await;
             (own, partners, members)
         };
         let (((mut runtime, answered, unauthorized), partners, members), (config, read)) =
@@ -287,26 +285,6 @@ impl Prober {
             lost_address,
         };
         InstanceAnswers { facts: ServiceFacts::Broker(Box::new(facts)), config: read, answered }
-    }
-
-    /// Asks the other members of a group that elects its master. The member itself is asked first, so that timing never
-    /// makes a lag negative.
-    async fn members(
-        &self,
-        expected: &ExpectedBroker,
-        elections: &Elections,
-        controllers: &Controllers,
-    ) -> MemberFacts {
-        let asked = join_all(elections.others.iter().map(|other| async {
-            let broker = Broker::new(&self.client, other.address.to_string(), TIMEOUT);
-            (other.client_address, others(broker.log_ends().await))
-        }));
-        let sync = elections.by_controllers.then(|| match controllers.states.get(expected.group.as_str()) {
-            Some(Fact::Known(state)) => Fact::Known(state.into()),
-            Some(Fact::Unknown(why)) => Fact::Unknown(why.clone()),
-            None => Fact::Unknown(text!("the controllers have not been asked", "没有询问过 controller")),
-        });
-        MemberFacts { others: asked.await.into_iter().collect(), sync }
     }
 
     async fn namesrv(

@@ -56,7 +56,7 @@ enum Depth {
     Absence,
     /// That an instance does not answer.
     State,
-    /// Why a master that answers takes no sends.
+    /// Why a master that answers takes no sends or no slaves.
     Refusal,
     Other,
     /// What others find of that.
@@ -118,6 +118,7 @@ impl Scene<'_> {
             _ if point.id == DOWN => Depth::Verdict,
             _ if is_silent_host(point) && presence != Some(Presence::Runs) => Depth::Host,
             _ if is_echo => Depth::Echo,
+            _ if finding::EPOCH_AHEAD.is(&point.cause) => Depth::Refusal,
             _ if is_away && self.has_just_ended(point) => Depth::Absence,
             _ if group_of(&point.cause).is_some() => Depth::Other,
             Weight::Notice => Depth::Other,

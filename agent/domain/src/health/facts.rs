@@ -80,6 +80,25 @@ pub struct MemberFacts {
     pub others: BTreeMap<SocketAddr, Fact<PartnerFacts>>,
     /// What the controllers' leader says of the group (CONTROLLER_GET_SYNC_STATE_DATA); `None` without controllers.
     pub sync: Option<Fact<SyncState>>,
+    /// Asked only of an elected member that nobody could succeed.
+    pub epochs: Option<Epochs>,
+}
+
+/// The number of a group's last election, as the elected member and the controllers know it.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub struct Epochs {
+    pub own: u32,
+    pub of_controllers: u32,
+    /// The member says that it is the master.
+    pub leads: bool,
+}
+
+impl Epochs {
+    /// Returns whether the member ignores the controllers, because it obeys only a higher number than its own. A
+    /// controller that catches up can apply an election twice, and the next leader then counts fewer (seen on 5.5.0).
+    pub(super) fn are_stuck(self) -> bool {
+        self.own > self.of_controllers || self.own == self.of_controllers && !self.leads
+    }
 }
 
 impl MemberFacts {
@@ -97,6 +116,13 @@ pub struct SyncState {
     pub master: Option<String>,
     /// The members whose heartbeats arrive.
     pub alive: BTreeSet<String>,
+}
+
+impl SyncState {
+    /// Returns whether this member is elected, and no other one could be.
+    pub fn has_no_heir_for(&self, member: &str) -> bool {
+        self.master.as_deref() == Some(member) && self.in_sync.intersection(&self.alive).all(|it| it == member)
+    }
 }
 
 /// What a controller says of itself and the others (CONTROLLER_GET_METADATA_INFO).

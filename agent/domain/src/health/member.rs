@@ -25,6 +25,11 @@ pub(super) fn judge_member(
     report: &mut InstanceReport,
     findings: &mut Findings,
 ) {
+    if let Some(epochs) = members.epochs.filter(|it| it.are_stuck()) {
+        let values: [(&str, &dyn Display); 3] =
+            [("own", &epochs.own), ("other", &epochs.of_controllers), ("instance", &report.instance)];
+        findings.reasons.push(finding::EPOCH_AHEAD.with(&values));
+    }
     let master = judge_registration(expected, elections, facts, report, findings);
     let own = registers_as(expected, facts);
     match master {
@@ -239,6 +244,7 @@ pub(crate) mod tests {
             members: Some(MemberFacts {
                 others: others.into(),
                 sync: (mode == "controller").then_some(Fact::Known(sync)),
+                epochs: None,
             }),
         };
         change(&mut facts);
@@ -349,6 +355,15 @@ pub(crate) mod tests {
         );
         let alone = judged("dledger", 1, |facts| [2, 3].into_iter().for_each(|host| lost(facts, host)));
         assert_eq!(ids(&alone.reasons), ["too-few-in-sync"]);
+    }
+
+    #[test]
+    fn a_member_that_counts_more_elections_than_the_controllers_is_not_ready() {
+        for (own, leads, is_stuck) in [(8, true, true), (6, false, true), (6, true, false), (5, false, false)] {
+            let epochs = Some(crate::health::facts::Epochs { own, of_controllers: 6, leads });
+            let report = judged("controller", 1, |facts| facts.members.as_mut().unwrap().epochs = epochs);
+            assert_eq!(ids(&report.reasons) == ["epoch-ahead"], is_stuck, "{epochs:?}");
+        }
     }
 
     #[test]

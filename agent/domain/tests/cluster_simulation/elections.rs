@@ -194,7 +194,7 @@ impl World {
         let master = election.master.as_ref().and_then(address);
         let sync: Fact<SyncState> =
             fact(self.leader(at).map(|_| SyncState { in_sync, master, ..SyncState::default() }));
-        MemberFacts { others: others.collect(), sync: Some(sync) }
+        MemberFacts { others: others.collect(), sync: Some(sync), epochs: None }
     }
 
     fn in_sync(&self, seeker: &Seeker<'_>) -> Vec<Known> {

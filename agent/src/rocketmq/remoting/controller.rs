@@ -35,6 +35,8 @@ pub struct SyncState {
     pub not_in_sync_replicas: Vec<Replica>,
     /// The member that was elected last. It may be dead.
     pub master_broker_id: Option<u64>,
+    /// The number of that election.
+    pub master_epoch: Option<u32>,
 }
 
 impl From<&SyncState> for facts::SyncState {

@@ -80,6 +80,10 @@ meanings! {
         "An operator has drained the host for maintenance (`host drain`)." => "有人在这台主机上工作，或即将关闭它（`host drain`）。",
         "Its masters accept no messages, and load balancers skip it. Its messages can be read as long as it runs." => "它的主节点不接收消息，负载均衡器也不用它。只要它在运行，它上面的消息就可以读取。",
         "The drain ends when the host has booted and is in sync. Without a boot, or after `--keep`, run `rocketmq-agent host undrain HOST`." => "主机重新启动并同步之后，维护就会结束。如果没有重新启动，或用了 `--keep`，请运行 `rocketmq-agent host undrain HOST`。";
+    "epoch-ahead":
+        "The controllers count fewer elections than the elected member has seen." => "controller 记录的选举次数少于当选成员见过的次数。",
+        "No other member gets in sync, and sends may fail." => "其他成员无法同步，发送可能失败。",
+        "Restart that member. It is elected again, and keeps its messages." => "重启这个成员。它会再次当选，并保留它的消息。";
     "fence-pending":
         "The host is drained, and its master still has its write permission." => "主机已在维护中，而它的主节点仍有写权限。",
         "Load balancers get 10 s to leave the host first. Clients still send to the master." => "负载均衡器先有 10 秒离开这台主机。客户端仍在向这个主节点发送。",
