@@ -141,3 +141,25 @@ pub fn what_a_killed_broker_left_in_the_page_cache_survives_a_later_power_loss(l
     until_back(lab, &["vm1"]);
     clients.all_is_delivered(lab);
 }
+
+/// Without its reserve, each write to the index fails, and one of those errors ends the thread.
+pub fn a_master_that_fills_no_queues_after_a_full_disk_says_what_to_type(lab: &mut Lab) {
+    let mut clients = Workload::start(lab, "dispatch");
+    let (vm, home) = (lab.host("vm1"), "/var/lib/rocketmq/broker-a");
+    // By then, every queue has its reserve.
+    clients.until_acknowledged_by(GROUP, 2500);
+    vm.ok(&["systemctl", "stop", "rocketmq-agent"]);
+    until(LONG, "the thread has ended", || {
+        clients.until_acknowledged_by(GROUP, 100);
+        let holes = format!("fallocate --punch-hole -o 4096 -l 19M {home}/store/index/*");
+        let fill = "sync -f .; fallocate -l 6G filler; timeout 4 sh -c 'while :; do cat /dev/zero >>more; done'";
+        vm.ok(&["sh", "-c", &format!("cd /{DATA}; {holes}; {fill}; rm -f filler more")]);
+        vm.read(&format!("{home}/console.log")).contains("thread \"ReputMessageService\"")
+    });
+    vm.ok(&["systemctl", "start", "rocketmq-agent"]);
+    let says = |id| lab.instance("vm1", GROUP).is_ok_and(|it| it.warnings.iter().any(|it| it.id.as_str() == id));
+    until(LONG, "the agent says so", || says("dispatch-stalled"));
+    vm.ok(&["rocketmq-agent", "restart", GROUP]);
+    lab.until_ready();
+    clients.all_is_delivered(lab);
+}

@@ -27,6 +27,7 @@ use rocketmq_agent_domain::{
     desired::{Desired, ExpectedBroker, Instance, send_fence},
     health::{
         delays::{self, DelayClock},
+        dispatch::DispatchClock,
         facts::{BrokerFacts, HaConnection, Runtime, ServiceFacts},
         forecast::DiskTrend,
         hang::Others,
@@ -73,7 +74,7 @@ pub(super) struct Prober {
     tracks: BTreeMap<InstanceName, Track>,
     lags: BTreeMap<(InstanceName, HostName), LagClock>,
     disks: BTreeMap<InstanceName, DiskTrend>,
-    delays: BTreeMap<InstanceName, DelayClock>,
+    delays: BTreeMap<InstanceName, (DelayClock, DispatchClock)>,
     topics: Topics,
     copied: Copied,
     unreached: Unreached,
@@ -160,9 +161,14 @@ impl Prober {
     fn note(&mut self, instance: &Instance, pid: u32, expected: &ExpectedBroker, facts: &mut BrokerFacts) {
         let name = &instance.launch.instance;
         let now = self.began.elapsed();
-        if let Fact::Known(Runtime { disk_used, filling, delay_queues, .. }) = &mut facts.runtime {
+        if let Fact::Known(Runtime { disk_used, filling, delay_queues, dispatch, max_offset, .. }) = &mut facts.runtime
+        {
             *filling = disk_used.and_then(|used| self.disks.entry(name.clone()).or_default().see(now, used));
-            self.delays.entry(name.clone()).or_default().see(now, pid, delay_queues);
+            let (of_levels, of_dispatch) = self.delays.entry(name.clone()).or_default();
+            of_levels.see(now, pid, delay_queues);
+            if let Some(lag) = dispatch {
+                of_dispatch.see(now, pid, *max_offset, lag);
+            }
         }
         let own = facts.runtime.known().map(|own| own.max_offset);
         let replication = self.replication.entry(name.clone()).or_default().iter_mut();

@@ -1,5 +1,6 @@
 //! Reserves room ahead of a store's queues. On a full disk a broker drops the entries that reach a new page, without an
-//! error (seen on 5.5.0). Their messages are acknowledged and in the log, but no consumer gets them.
+//! error (seen on 5.5.0). Their messages are acknowledged and in the log, but no consumer gets them. A failed write
+//! to the index of keys can end the thread that fills all queues.
 
 use super::disk_gate;
 use crate::host::{files, untrusted};
@@ -15,19 +16,24 @@ use std::{
 const PAGE: u64 = 4096;
 /// Longer than an entry of any kind of queue, so that only unused room has this many zeros.
 const BLANK: [u8; 64] = [0; 64];
+/// The most that a busy file gets beyond its share. It is more than a whole file of a queue.
+const BUSY: u64 = 8 << 20;
+/// An index begins with a header and the default `maxHashSlotNum` slots, which are written in any order.
+const SLOTS: u64 = 40 + 4 * 5_000_000;
 
-/// Allocates disk blocks ahead of every queue and of the timer log, and returns the result for each. It changes no byte
-/// and no length. The caller must run as the account that owns the files.
+/// Allocates disk blocks ahead of every queue, the timer log and the index, and returns the result for each. It changes
+/// no byte and no length. The caller must run as the account that owns the files.
 ///
 /// # Errors
 /// The store's disk cannot be read.
 pub fn renew(store: &Path) -> io::Result<Vec<io::Result<()>>> {
     let kinds = ["consumequeue", "batchconsumequeue"].map(|name| store.join(name));
     let queues = kinds.into_iter().flat_map(children).flat_map(children);
-    let queues: Vec<_> = queues.chain([store.join("timerlog")]).collect();
+    let queues: Vec<_> =
+        queues.map(|it| (it, 0)).chain([(store.join("timerlog"), 0), (store.join("index"), SLOTS)]).collect();
     // A queue has between one and two shares ahead of it.
     let share = PAGE.max(disk_gate::budget(store)? / 2 / queues.len() as u64);
-    Ok(queues.iter().map(|queue| untrusted::if_there(extend(queue, share)).map(drop)).collect())
+    Ok(queues.iter().map(|(queue, head)| untrusted::if_there(extend(queue, *head, share)).map(drop)).collect())
 }
 
 /// A deleted topic has no children, and neither has a file of RocksDB.
@@ -35,8 +41,8 @@ fn children(folder: PathBuf) -> impl Iterator<Item = PathBuf> {
     files::entries(&folder).unwrap_or_default().into_iter().map(move |name| folder.join(name))
 }
 
-/// A queue's file is filled from its start, so the number of its blocks tells where its reserve ends.
-fn extend(queue: &Path, share: u64) -> io::Result<()> {
+/// A file is filled in order after its `head`, so the number of its blocks tells where its reserve ends.
+fn extend(queue: &Path, head: u64, share: u64) -> io::Result<()> {
     let folder = untrusted::folder(queue)?;
     let names = untrusted::names(&folder)?;
     let Some(last) = names.iter().filter(|it| it.parse::<u64>().is_ok()).max() else { return Ok(()) };
@@ -47,11 +53,11 @@ fn extend(queue: &Path, share: u64) -> io::Result<()> {
         return Ok(());
     }
     // A busy queue among thousands needs more than its share.
-    let ahead = share.max(allocated / 2);
+    let ahead = share.max(BUSY.min(allocated / 2));
     let mut sample = BLANK;
     file.read_exact_at(&mut sample, allocated.saturating_sub(ahead))?;
-    if allocated < ahead || sample != BLANK {
-        fallocate(&file, FallocateFlags::KEEP_SIZE, 0, length.min(allocated + ahead))?;
+    if allocated < head + ahead || sample != BLANK {
+        fallocate(&file, FallocateFlags::KEEP_SIZE, 0, length.min(allocated.max(head) + ahead))?;
     }
     Ok(())
 }
@@ -79,12 +85,20 @@ mod tests {
     #[test]
     fn every_kind_of_queue_gets_a_reserve_and_keeps_its_bytes() {
         let store = tempfile::tempdir().unwrap();
-        let folders = ["consumequeue/A/0", "consumequeue/B/3", "batchconsumequeue/C/0", "timerlog"];
+        let folders = ["consumequeue/A/0", "consumequeue/B/3", "batchconsumequeue/C/0", "timerlog", "index"];
         let paths = folders.map(|it| queue(&store.path().join(it), 100));
         fs::write(store.path().join("consumequeue/CURRENT"), "").unwrap();
         let before = fs::read(&paths[0]).unwrap();
-        assert_eq!(renew(store.path()).unwrap().iter().map(Result::is_ok).collect::<Vec<_>>(), [true; 4]);
+        assert_eq!(renew(store.path()).unwrap().iter().map(Result::is_ok).collect::<Vec<_>>(), [true; 5]);
         assert!(paths.iter().all(|it| allocated(it) > PAGE && fs::read(it).unwrap() == before));
+    }
+
+    #[test]
+    fn the_slots_of_an_index_are_allocated_at_once() {
+        let folder = tempfile::tempdir().unwrap();
+        let path = queue(folder.path(), 40);
+        extend(folder.path(), 30 * PAGE, PAGE).unwrap();
+        assert_eq!(allocated(&path), 31 * PAGE);
     }
 
     #[test]
@@ -92,7 +106,7 @@ mod tests {
         for (written, pages) in [(0, 1..=1), (PAGE - 16, 2..=2), (10 * PAGE, 20..=30), (60 * PAGE, 64..=65)] {
             let folder = tempfile::tempdir().unwrap();
             let path = queue(folder.path(), written);
-            (0..20).for_each(|_| extend(folder.path(), PAGE).unwrap());
+            (0..20).for_each(|_| extend(folder.path(), 0, PAGE).unwrap());
             assert!(pages.contains(&(allocated(&path) / PAGE)), "{written}: {}", allocated(&path));
             assert_eq!(path.metadata().unwrap().len(), LENGTH);
         }

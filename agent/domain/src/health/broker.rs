@@ -75,6 +75,10 @@ pub(super) fn judge_broker(
     }
     judge_replication(instance.launch.role, expected, facts, runtime, report, findings);
     if report.role == Role::Master {
+        if let Some(lag) = runtime.dispatch.filter(|it| it.has_stalled) {
+            let size = Size(lag.bytes);
+            findings.warnings.push(finding::DISPATCH_STALLED.with(&[("size", &size), ("instance", &report.instance)]));
+        }
         pressure::judge_timer(runtime, findings);
         delays::judge_delays(&report.instance, facts, findings);
     }

@@ -1,6 +1,6 @@
 //! What RocketMQ itself says about an instance. The probe fills in these facts; the rules beside this file judge them.
 
-use super::{delays::DelayQueue, forecast::Filling};
+use super::{delays::DelayQueue, dispatch::DispatchLag, forecast::Filling};
 use crate::vocabulary::{Cause, Fact, Line, Timestamp};
 use std::{
     collections::{BTreeMap, BTreeSet},
@@ -193,6 +193,8 @@ pub struct Runtime {
     pub timer_behind: Option<Duration>,
     /// The delay levels that have delivered a message, by their number from 1.
     pub delay_queues: BTreeMap<usize, DelayQueue>,
+    /// What its queues lack; `None` if it does not say.
+    pub dispatch: Option<DispatchLag>,
     /// Figures for metrics: metric name of rocketmq-exporter → value.
     pub figures: BTreeMap<String, f64>,
 }

@@ -10,6 +10,7 @@ mod controller;
 pub mod cut_off;
 pub mod delays;
 mod disk;
+pub mod dispatch;
 pub mod drained;
 pub mod durability;
 pub mod facts;

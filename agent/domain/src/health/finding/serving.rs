@@ -258,6 +258,11 @@ findings! {
         "look for OutOfMemoryError in its store.log; if it is there, raise direct_memory in cluster.toml"
         => "它投递定时消息晚了 {seconds} 秒（限值：{limit} 秒）",
         "在它的 store.log 中查找 OutOfMemoryError；如果有，请在 cluster.toml 中增大 direct_memory";
+    DISPATCH_STALLED: "dispatch-stalled",
+        "it has stopped adding messages to its queues, so consumers do not get the last {size} of its log",
+        "make sure that its disk has room, then run `rocketmq-agent restart {instance}` on its host"
+        => "它不再把消息加入队列，所以消费者收不到日志最后的 {size}",
+        "确认它的磁盘有空间，然后在它的主机上运行 `rocketmq-agent restart {instance}`";
     DELAYS_STALLED: "delays-stalled",
         "it has stopped delivering the messages of delay level {level}; waiting: {count}",
         "run `rocketmq-agent restart {instance}` on its host. If it stops again, raise heap and direct_memory in cluster.toml"
