@@ -4,10 +4,10 @@ SHELL := /bin/bash
 .DEFAULT_GOAL := help
 CLAIMS := cluster-claims rollout-after-hosts
 # The suites of clusters that run after the hosts, so that both lanes take as long.
-AFTER_HOSTS := rollout
+AFTER_HOSTS := rollout tls
 BUILDS := tests-built real-things demo-release static-program deb-tools
 HALVES := quick-waits quick-computes
-ifeq ($(filter $(MAKECMDGOALS),$(CLAIMS) $(BUILDS) $(HALVES)),)
+ifeq ($(filter $(MAKECMDGOALS),$(CLAIMS) $(BUILDS) $(HALVES) sources),)
 .NOTPARALLEL:
 endif
 .DELETE_ON_ERROR:
@@ -223,9 +223,7 @@ test: ## A claim of every kind, quick things first; what CI runs
 	@$(MAKE) --no-print-directory --jobs=2 tests-built real-things
 	@$(MAKE) --no-print-directory quick
 	@$(MAKE) --no-print-directory as-root
-	@$(MAKE) --no-print-directory sources
-	@$(MAKE) --no-print-directory monitoring
-	@$(MAKE) --no-print-directory hosts-tools
+	@$(MAKE) --no-print-directory --jobs=2 sources monitoring hosts-tools
 	@$(MAKE) --no-print-directory --keep-going --jobs=2 $(CLAIMS)
 
 test-all: ## All claims: hours; RESUME=1 leaves out what passed on this commit (target/claims has the report)

@@ -107,7 +107,7 @@ crate_tool() { # NAME VERSION OPTION...
 
 # What the Debian package is built with.
 deb() {
-    crate_tool cargo-deb 3.8.0 --no-default-features
+    LEVEL=0 crate_tool cargo-deb 3.8.0 --no-default-features
     [[ ${PACKAGE_PROFILE:-release} == test ]] || static
     # What a release says of the crates that it is built from.
     [[ ${PACKAGE_PROFILE:-release} == release ]] || return 0
