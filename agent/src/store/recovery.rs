@@ -7,8 +7,8 @@ use super::{
 };
 use crate::host::{accounts::Account, unprivileged, untrusted};
 use rocketmq_agent_domain::scrub::{Kind, lost};
-use rustix::fs::{FlockOperation, OFlags, fcntl_lock, syncfs};
-use std::path::Path;
+use rustix::fs::{FlockOperation, OFlags, fcntl_lock, fstat, syncfs};
+use std::{collections::BTreeSet, path::Path};
 
 /// Prepares a store as its `owner`, and logs a failure. The caller must hold the instance's lock.
 pub fn prepare(store: &Path, commit_log: &Path, owner: Option<Account>) {
@@ -35,8 +35,12 @@ fn flush_if_unclean(store: &Path, commit_log: &Path) -> Result<(), LogError> {
         return Ok(());
     }
     // Each may have a disk of its own. One call for a disk costs less than one for each of thousands of queues.
+    let mut disks = BTreeSet::new();
     [commit_log, &store.join("consumequeue"), store].into_iter().try_for_each(|path| {
-        let flushed = untrusted::folder(path).and_then(|folder| Ok(syncfs(folder)?));
+        let flushed = untrusted::folder(path).and_then(|folder| match disks.insert(fstat(&folder)?.st_dev) {
+            true => Ok(syncfs(folder)?),
+            false => Ok(()),
+        });
         untrusted::if_there(flushed).map(drop).map_err(|source| LogError::Write { path: path.to_owned(), source })
     })
 }
