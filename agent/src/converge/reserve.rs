@@ -6,7 +6,7 @@ use crate::{
     host::unprivileged,
     store::{disk_gate, queue_reserve},
 };
-use std::time::Duration;
+use std::{io::ErrorKind, time::Duration};
 use tokio::time::Instant;
 use tracing::debug;
 
@@ -44,8 +44,10 @@ pub(super) async fn for_queues(mut jvm: Jvm) {
         let walk = unprivileged::beside(jvm.inputs.account, LONGEST_WALK, move || queue_reserve::renew(&root)).await;
         let queues = walk.flatten().unwrap_or_else(|error| vec![Err(error)]);
         due = Instant::now() + SHORTEST_PAUSE.max(PAUSE_PER_QUEUE.mul_f64(queues.len() as f64));
-        covered = end;
-        if let Some(error) = queues.into_iter().find_map(Result::err) {
+        let error = queues.into_iter().find_map(Result::err);
+        // A disk can get room again while its broker is idle.
+        covered = end.filter(|_| error.as_ref().is_none_or(|it| it.kind() == ErrorKind::Unsupported));
+        if let Some(error) = error {
             debug!(instance = %jvm.name, "{}: no room is reserved for a queue: {error}", jvm.name);
         }
     }
