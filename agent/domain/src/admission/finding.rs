@@ -169,9 +169,9 @@ findings! {
         => "无法把它的 commit log 与 {host} 上另一个成员的比较：{why}", "会再次尝试";
     STARTED_ALONE: "started-alone",
         "it was not shut down cleanly and started after {seconds} s without an answer from host {host}; it may lack messages that only the other member has",
-        "bring {host} back; the logs are compared before replication continues"
+        "bring {host} back if it is still away; the logs are compared before replication continues"
         => "它没有正常关闭，在 {seconds} 秒没有主机 {host} 的回答之后启动：只有从节点才有的内容它没有",
-        "让 {host} 恢复：从节点在跟随之前会先比较";
+        "如果 {host} 仍未恢复，让它恢复：从节点在跟随之前会先比较";
     LOSS_ACCEPTED: "loss-accepted",
         "an operator started it without the messages that only its slave on host {host} has", ""
         => "它被手动启动，没有取回主机 {host} 上的从节点有的内容", "";

@@ -58,9 +58,9 @@ findings! {
         => "不知道它是否同步：{why}", "查看各 controller";
     EPOCH_AHEAD: "epoch-ahead",
         "it ignores its election in epoch {other}, because it has already seen epoch {own}",
-        "run `rocketmq-agent restart {instance} --now`"
+        "run `rocketmq-agent restart {instance} --now` on its host"
         => "它忽略自己在 epoch {other} 的当选，因为它已经见过 epoch {own}",
-        "运行 `rocketmq-agent restart {instance} --now`";
+        "在它的主机上运行 `rocketmq-agent restart {instance} --now`";
     TOO_FEW_IN_SYNC: "too-few-in-sync",
         "too few members of {group} are in sync to accept messages ({count} of {all}, at least {least} needed)",
         "start the missing members; they get in sync by themselves"
