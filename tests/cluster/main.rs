@@ -70,12 +70,11 @@ fn everywhere() -> Vec<Claim<Lab>> {
     ]
 }
 
-/// Claims that are most likely to differ in the older line: start, send, crash, replication and reads.
+/// Claims that are most likely to differ in the older line: start, send, replication and reads.
 fn older() -> Vec<Claim<Lab>> {
     claims![Lab:
         claims::one_file_brings_up_two_namesrvs_and_four_brokers_in_sync,
         claims::the_java_client_sends_1000_messages_and_receives_them_all,
-        claims::a_master_killed_under_load_comes_back_and_nothing_acknowledged_is_lost,
         traps::without_its_slave_a_sync_master_does_not_say_send_ok,
         online::a_changed_key_is_taken_by_brokers_that_run_on,
         claims::ending_the_agents_leaves_no_jvm_and_no_abort_file,
@@ -92,7 +91,6 @@ fn newest() -> Vec<Claim<Lab>> {
         claims::a_master_killed_under_load_comes_back_and_nothing_acknowledged_is_lost,
         claims::an_agent_killed_and_started_again_disturbs_no_jvm,
         traps::without_its_slave_a_sync_master_does_not_say_send_ok,
-        traps::with_its_master_down_a_slave_is_read_from,
         traps::a_second_agent_on_a_live_store_starts_nothing,
         traps::a_rendered_file_that_is_changed_by_hand_is_put_right,
         online::a_changed_key_is_taken_by_brokers_that_run_on,

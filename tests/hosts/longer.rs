@@ -19,6 +19,7 @@ pub fn stories() -> Vec<Suite<Lab>> {
                 crashes::a_host_that_is_given_up_and_taken_back_has_its_messages,
                 crashes::a_removed_package_leaves_the_brokers_and_a_purged_one_the_messages,
                 power::hosts_that_reboot_one_by_one_and_at_once_come_back_by_themselves,
+                faults::hosts_that_cannot_reach_each_other_say_so_and_come_together_again,
                 faults::a_slave_that_cannot_copy_its_masters_topics_is_not_ready_and_clears,
                 faults::a_read_only_disk_is_named_and_clears,
                 faults::a_port_that_another_program_took_is_named_with_that_program_and_clears,

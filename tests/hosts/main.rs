@@ -91,7 +91,6 @@ fn suites() -> Vec<Suite<Lab>> {
                 crashes::an_upgrade_of_the_package_disturbs_no_jvm_and_no_send,
                 campaign::overlapping_faults_of_one_schedule_break_no_rule,
                 operations::a_drained_host_serves_by_one_command_when_the_other_is_lost,
-                faults::hosts_that_cannot_reach_each_other_say_so_and_come_together_again,
                 faults::a_full_disk_is_named_and_clears,
                 one_file::with_one_secret_and_a_witness_three_hosts_keep_one_file,
                 boundary::boundary_floods_of_connections_keep_no_change_out,
