@@ -169,6 +169,20 @@ fn two_hosts_may_acknowledge_only_on_different_timelines() {
 }
 
 #[test]
+fn a_master_that_runs_empty_is_a_finding_even_if_its_messages_come_back() {
+    let with = |master: &str| broken(&format!("1500 MASTER vm1 broker-a 0\n4000 EPISODE\n5000 MASTER vm1 {master}"));
+    assert_eq!(["broker-a 0", "broker-a 10"].map(with), [[NoEmptyMaster]; 2]);
+    assert_eq!(["broker-a 200", "broker-c 0"].map(with), [[]; 2]);
+}
+
+#[test]
+fn a_loss_does_not_hide_that_of_a_later_episode() {
+    let later = "OK c-sync-3 broker-a 1 0 10.0.0.1 600";
+    assert_eq!(broken(&format!("{LOST}5000 {later}")), [NothingLost]);
+    assert_eq!(broken(&format!("{LOST}4000 EPISODE\n5000 {later}")), [NothingLost; 2]);
+}
+
+#[test]
 fn logs_that_differ_at_the_end_are_a_fork_that_did_not_heal() {
     assert_eq!(broken("900001 LOG broker-a 0 vm1 and vm2 differ at offset 7"), [ForksHeal]);
 }

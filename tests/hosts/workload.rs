@@ -79,14 +79,14 @@ impl Workload {
 
     /// Gives the clients a command of Workload.java, again and again until it succeeds.
     pub fn tell(&mut self, command: &str) {
-        self.tell_within(LONG, command);
+        poll(LONG, &format!("the clients obey {command}"), || self.tell_once(command));
     }
 
-    fn tell_within(&mut self, limit: Duration, command: &str) {
-        poll(LONG, &format!("the clients obey {command}"), || {
-            writeln!(self.java.stdin.as_ref().unwrap(), "{command}").unwrap();
-            poll(limit, &format!("{command} ends"), || self.ledger().answer.take().ok_or("it runs".to_owned()))
-        });
+    pub fn tell_once(&mut self, command: &str) -> Result<(), String> {
+        // An audit reads every message, at 500 a second or more.
+        let limit = LONG + Duration::from_millis(2 * self.ledger().by_group.values().sum::<usize>() as u64);
+        writeln!(self.java.stdin.as_ref().unwrap(), "{command}").unwrap();
+        poll(limit, &format!("{command} ends"), || self.ledger().answer.take().ok_or("it runs".to_owned()))
     }
 
     pub fn acknowledged_by(&mut self, group: &str) -> usize {
@@ -148,9 +148,7 @@ impl Workload {
     }
 
     fn read_masters(&mut self, command: &str) -> String {
-        // It reads every message, at 500 a second or more.
-        let count = self.ledger().by_group.values().sum::<usize>() as u64;
-        self.tell_within(LONG + Duration::from_millis(2 * count), command);
+        self.tell(command);
         String::from_utf8_lossy(&fs::read(self.path.with_extension("workload.stored")).unwrap()).into_owned()
     }
 }

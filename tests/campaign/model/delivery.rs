@@ -86,20 +86,24 @@ impl Delivery {
 
     pub fn findings(&self, history: &History, promise: Promise) -> Vec<Finding> {
         let of_fate = |fate, rule, what: &str| {
-            let (at, body, _) = self.fates.iter().find(|it| it.2 == fate)?;
-            Some(Finding { rule, at: *at, what: format!("{} {what}, the first {body}", self.count(fate)) })
+            let fates: Vec<_> = self.fates.iter().filter(|it| it.2 == fate).collect();
+            let episodes = fates.chunk_by(|one, next| history.episode_at(one.0) == history.episode_at(next.0));
+            episodes
+                .map(|it| Finding { rule, at: it[0].0, what: format!("{} {what}, the first {}", it.len(), it[0].1) })
+                .collect::<Vec<_>>()
         };
-        let skips_matter = matches!(promise, Promise::TwoHostsOrOneDisk | Promise::PageCacheWithoutSkips);
-        let skipped = of_fate(Fate::Skipped, Rule::NothingSkipped, "stored messages were not delivered");
-        let lost = of_fate(Fate::Lost, Rule::NothingLost, "acknowledged messages are gone");
-        let all = [lost, skipped.filter(|_| skips_matter), invention(history), disorder(history), two_masters(history)];
+        let mut losses = of_fate(Fate::Lost, Rule::NothingLost, "acknowledged messages are gone");
+        if matches!(promise, Promise::TwoHostsOrOneDisk | Promise::PageCacheWithoutSkips) {
+            losses.extend(of_fate(Fate::Skipped, Rule::NothingSkipped, "stored messages were not delivered"));
+        }
+        let others = [invention, disorder, two_masters, empty_master, repetition].map(|find| find(history));
         let forks = history.logs.iter().filter(|(_, (_, difference))| !difference.is_empty());
         let fork = |(group, (_, how)): (_, &(_, _))| Finding {
             rule: Rule::ForksHeal,
             at: history.end,
             what: format!("{group}: {how}"),
         };
-        all.into_iter().flatten().chain(repetition(history)).chain(forks.map(fork)).collect()
+        losses.into_iter().chain(others.into_iter().flatten()).chain(forks.map(fork)).collect()
     }
 }
 
@@ -205,5 +209,17 @@ fn two_masters(history: &History) -> Option<Finding> {
         let first = *masters.entry((group, timeline)).or_insert(host);
         let what = || format!("{first} and {host} acknowledged on timeline {timeline} of {group}");
         (first != host).then(|| Finding { rule: Rule::OneMaster, at: send.at, what: what() })
+    })
+}
+
+/// Finds a master that runs with less than a tenth of the log that its group had when the episode began. An empty one may
+/// take some messages before its agent reports it.
+fn empty_master(history: &History) -> Option<Finding> {
+    history.log_ends.iter().find_map(|end| {
+        let began = history.episodes.get(history.episode_at(end.at)).filter(|it| it.from <= end.at)?.from;
+        let sends = history.sends_between(began.saturating_sub(CACHED), began).iter().rev();
+        let before = sends.filter(|it| it.group == Some(end.group)).find_map(|it| it.offset)?;
+        let what = || format!("{} runs on {} with {} of {before} bytes", end.group, end.host, end.offset);
+        (end.offset < before / 10).then(|| Finding { rule: Rule::NoEmptyMaster, at: end.at, what: what() })
     })
 }

@@ -9,6 +9,7 @@
 //! | `WHOLE`, `STUCK REASON` | how the episode ended |
 //! | `STATUS HOST VERDICT` | what an agent says of the cluster |
 //! | `MEMBER HOST IP GROUP TIMELINE ID…` | what it says of one of its brokers, with the ids of its findings |
+//! | `MASTER HOST GROUP END` | that broker runs as a master, and its log ends there |
 //! | `LOG GROUP START [DIFFERENCE]` | at the end: where the master's log starts, and how the members' logs differ |
 //! | `STORED BODY`, `ASIDE BODY` | at the end: a master or a set-aside file has this message |
 //! | `HALF BODY` | at the end: a master has the half message of this transaction |
@@ -83,6 +84,15 @@ pub struct Sample<'h> {
     pub ids: Vec<&'h str>,
 }
 
+/// Where the log of a running master ended.
+#[derive(Debug)]
+pub struct LogEnd<'h> {
+    pub at: Millis,
+    pub host: &'h str,
+    pub group: &'h str,
+    pub offset: u64,
+}
+
 #[derive(Debug, Default)]
 pub struct History<'h> {
     /// In the order of their times, as all lists here.
@@ -97,6 +107,7 @@ pub struct History<'h> {
     pub verdicts: BTreeMap<&'h str, Vec<(Millis, &'h str)>>,
     /// By host and group.
     pub samples: BTreeMap<(&'h str, &'h str), Vec<Sample<'h>>>,
+    pub log_ends: Vec<LogEnd<'h>>,
     /// The host of each address.
     hosts: HashMap<&'h str, &'h str>,
     /// The start of each group's log, and how its members differ.
@@ -152,6 +163,10 @@ impl<'h> History<'h> {
                 let (ip, group, timeline) = (fields.next()?, fields.next()?, fields.next()?.parse().ok());
                 self.hosts.insert(ip, first);
                 self.samples.entry((first, group)).or_default().push(Sample { at, timeline, ids: fields.collect() });
+            }
+            "MASTER" => {
+                let (group, offset) = (fields.next()?, fields.next()?.parse().ok()?);
+                self.log_ends.push(LogEnd { at, host: first, group, offset });
             }
             "LOG" => drop(self.logs.insert(first, (word(more).0.parse().ok()?, word(more).1))),
             "STORED" => drop(self.stored.get_or_insert_default().insert(rest)),

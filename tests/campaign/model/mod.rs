@@ -23,6 +23,7 @@ pub enum Rule {
     DuplicatesEnd,
     OrderHolds,
     OneMaster,
+    NoEmptyMaster,
     ForksHeal,
     SendsReturn,
     BecomesWhole,
@@ -31,7 +32,7 @@ pub enum Rule {
     AdviceHelps,
 }
 
-/// A broken rule, at its first instance.
+/// A broken rule, at its first instance. Lost and skipped messages make one for each episode.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Finding {
     pub rule: Rule,

@@ -77,6 +77,8 @@ impl Cluster {
             (!self.is_paired() || self.mode == "strict", &[AddGroup, AddHost, Replace, Rebuild]),
             (hosts == 1, &[Partition, OneWay, Port, Blackout, Drain]),
             (!self.has_small_files, &[FlippedBit, CutFile]),
+            // The releases have no `scrub`.
+            (self.release.is_some(), &[FlippedBit, CutFile]),
             // On a full disk RocketMQ deletes sealed files, and later damage would hit their only copy.
             (self.has_small_files, &[FullDisk]),
             (self.version != "5.5.0", &[Upgrade]),

@@ -5,7 +5,7 @@ use super::{
     faults::{self, Faults},
     operator::Operator,
     proxied::ProxiedClients,
-    recorder::{Recorder, ids, instances, items},
+    recorder::{Recorder, end_of_master, ids, instances, items},
     terminal::{Terminal, look},
 };
 use crate::{
@@ -251,7 +251,10 @@ impl<'l> Run<'l> {
         self.clients.tell("pause");
         self.proxied.iter_mut().for_each(ProxiedClients::pause);
         let mut ends = String::new();
-        if is_whole || self.is_by_hand() {
+        if !is_whole && !self.is_by_hand() {
+            self.lab.vms.iter().for_each(|vm| println!("{}", look(vm, "explain")));
+        }
+        if is_whole || self.is_by_hand() || self.can_read_masters() {
             self.until_deliveries_end();
             if self.is_by_hand() {
                 // A master that has started empty cannot be read without the topics.
@@ -267,8 +270,6 @@ impl<'l> Run<'l> {
             }
             ends.extend(set_aside(self.lab).iter().map(|body| format!("{now} ASIDE {body}\n")));
             ends.extend(self.groups.iter().map(|group| format!("{now} LOG {group} {}\n", self.compare(group))));
-        } else {
-            self.lab.vms.iter().for_each(|vm| println!("{}", look(vm, "explain --all")));
         }
         let logs = [self.lab.dir.join("events"), self.clients.path.clone(), ProxiedClients::log(self.lab)];
         let whole_lines = |bytes: Vec<u8>| {
@@ -276,6 +277,16 @@ impl<'l> Run<'l> {
             text[..text.rfind('\n').map_or(0, |at| at + 1)].to_owned()
         };
         logs.iter().map(|path| whole_lines(fs::read(path).unwrap_or_default())).collect::<String>() + &ends
+    }
+
+    /// Returns whether a cluster that is stuck has a master for each group, and a client can read them.
+    fn can_read_masters(&mut self) -> bool {
+        let is_master = |host: &str, group: &str| {
+            instances(&self.recorder.report(host), host)
+                .any(|it| it["instance"] == group && end_of_master(it).is_some())
+        };
+        let has_masters = self.groups.iter().all(|group| self.lab.vms.iter().any(|vm| is_master(vm.name, group)));
+        has_masters && ["create", "audit"].iter().all(|command| self.clients.tell_once(command).is_ok())
     }
 
     fn until_deliveries_end(&mut self) {

@@ -40,6 +40,9 @@ impl Tape {
         {
             let (group, ids) = (it["instance"].as_str().unwrap(), ids(it).collect::<Vec<_>>().join(" "));
             self.note(&format!("MEMBER {host} {address} {group} {} {ids}", it["timeline"]));
+            if let Some(end) = end_of_master(it) {
+                self.note(&format!("MASTER {host} {group} {end}"));
+            }
         }
     }
 }
@@ -58,6 +61,11 @@ pub fn instances<'r>(report: &'r Value, host: &'r str) -> impl Iterator<Item = &
 /// Returns the ids of an instance's findings.
 pub fn ids(instance: &Value) -> impl Iterator<Item = &str> {
     items(&instance["reasons"]).chain(items(&instance["warnings"])).filter_map(|it| it["id"].as_str())
+}
+
+/// Returns the end of an instance's log, if it answers as a master.
+pub fn end_of_master(instance: &Value) -> Option<u64> {
+    instance["max_offset"].as_u64().filter(|_| instance["role"] == "master")
 }
 
 impl Recorder {
