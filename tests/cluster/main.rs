@@ -259,14 +259,11 @@ fn main() -> ExitCode {
     let arguments: Vec<String> = std::env::args().skip(1).collect();
     let are_named = arguments.iter().any(|argument| !argument.starts_with('-'));
     let more = || more::more().into_iter().chain(consumers::suites());
-    let mut suites = match arguments.iter().any(|argument| argument == "--more") {
+    let suites = match arguments.iter().any(|argument| argument == "--more") {
         true => more().collect(),
         false if are_named => suites().into_iter().chain(more()).collect(),
         false => suites(),
     };
-    suites.retain(|suite| !arguments.contains(&format!("--not={}", suite.name)));
-    let only = arguments.iter().any(|argument| argument.starts_with("--only="));
-    suites.retain(|suite| !only || arguments.contains(&format!("--only={}", suite.name)));
     runner::run("cluster", suites)
 }
 
