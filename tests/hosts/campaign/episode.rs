@@ -252,7 +252,8 @@ impl<'l> Run<'l> {
         self.proxied.iter_mut().for_each(ProxiedClients::pause);
         let mut ends = String::new();
         if !is_whole && !self.is_by_hand() {
-            self.lab.vms.iter().for_each(|vm| println!("{}", look(vm, "explain")));
+            // The releases have no `explain --all`.
+            self.lab.vms.iter().for_each(|vm| println!("{}{}", look(vm, "status"), look(vm, "explain --all")));
         }
         if is_whole || self.is_by_hand() || self.can_read_masters() {
             self.until_deliveries_end();

@@ -65,7 +65,7 @@ pub fn ids(instance: &Value) -> impl Iterator<Item = &str> {
 
 /// Returns the end of an instance's log, if it answers as a master.
 pub fn end_of_master(instance: &Value) -> Option<u64> {
-    instance["max_offset"].as_u64().filter(|_| instance["role"] == "master")
+    instance["max_offset"].as_u64().filter(|_| instance["role"] == "master" && instance["answers"] == true)
 }
 
 impl Recorder {
