@@ -62,12 +62,12 @@ const FAULTS: [(Action, u32); 15] = [
     (OneWay, 2),
     (Port, 4),
     (FullDisk, 2),
-    (ReadOnlyDisk, 1),
+    (ReadOnlyDisk, 2),
     (ClockStep, 2),
-    (OlderCopy, 1),
-    (EmptiedStore, 1),
-    (FlippedBit, 1),
-    (CutFile, 1),
+    (OlderCopy, 2),
+    (EmptiedStore, 2),
+    (FlippedBit, 2),
+    (CutFile, 2),
 ];
 const OUTAGES: [(Action, u32); 3] = [(PowerLoss, 2), (Shutdown, 1), (Partition, 2)];
 /// Those that take minutes are rare.
@@ -245,14 +245,14 @@ impl Shape {
     }
 }
 
-/// Every third time, keeps a host or an agent away until the others have recovered and have given up waiting for it.
+/// Two times in three, keeps a host or an agent away until the others have recovered and have given up waiting for it.
 fn with_long_absence(mut steps: Vec<Step>, random: &mut Rng) -> Vec<Step> {
     let last = steps.iter().map(|it| it.at).max().unwrap_or_default();
     let silences = |it: &Step| {
         OUTAGES.iter().any(|(action, _)| *action == it.action) || (it.action, &*it.target) == (Freeze, "agent")
     };
     let absences: Vec<&mut Step> = steps.iter_mut().filter(|it| silences(it) && it.at + it.lasts >= last).collect();
-    if let Some(absence) = random.choice(absences).filter(|_| random.u8(..3) == 0) {
+    if let Some(absence) = random.choice(absences).filter(|_| random.u8(..3) > 0) {
         absence.lasts += random.u64(130..170);
     }
     steps
