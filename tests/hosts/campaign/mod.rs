@@ -63,7 +63,8 @@ fn minutes(name: &str, default: u32) -> Duration {
 /// Returns the last commit that changed the product. Runs on one such commit add up.
 fn product_commit() -> String {
     let git = |words: &[&str]| {
-        let product = ["--", "agent", "conf", "packaging", "systemd", "Cargo.toml", "Cargo.lock"];
+        let product =
+            ["--", "agent", ":!agent/domain/tests", "conf", "packaging", "systemd", "Cargo.toml", "Cargo.lock"];
         vm::text(&Command::new("git").current_dir(root()).args(words).args(product).output().unwrap()).trim().to_owned()
     };
     git(&["log", "-1", "--format=%h"]) + if git(&["status", "--short"]).is_empty() { "" } else { "-dirty" }

@@ -137,8 +137,14 @@ impl World {
         let words = format!("{grounds:?}");
         self.note(at, format_args!("{name} may start: {words}"));
         self.count(&format!("permit {}", words.split(' ').next().unwrap()));
+        let store = &self.hosts[at].units[name].store;
+        let is_short = store.lacks.is_some() || store.end() < store.reached;
+        if is_master && is_short && matches!(grounds, Grounds::Alone | Grounds::Clean) {
+            self.violate(format!("{name} starts on silence although it is known to lack messages"));
+        }
         let unit = self.unit_mut(at, name);
         let store = &mut unit.store;
+        store.reached = store.reached.min(store.end());
         let missed = broker.timeline.as_ref().filter(|it| it.number > store.timeline());
         let begins_branch = is_master && matches!(grounds, Grounds::Alone | Grounds::Clean) && !store.log.is_empty();
         let may_be_short = missed.map_or(store.is_unclean || begins_branch, |missed| missed.lost.is_some());
@@ -218,7 +224,7 @@ impl World {
         }
         let (is_unclean, lacks, policy) =
             (store.is_unclean, store.lacks.clone(), self.hosts[seeker.at].applied.topology.sync);
-        let facts = OwnFacts { log: &seeker.own, is_unclean, reached: 0, lacks, policy, waited };
+        let facts = OwnFacts { log: &seeker.own, is_unclean, reached: store.reached, lacks, policy, waited };
         seeker.member.on_silence(&facts, &"no answer").map_err(|pending| pending.cause.into())
     }
 
@@ -242,6 +248,10 @@ impl World {
                 let (at, never) = (shared as u64 * MESSAGE, Timestamp::default());
                 let tails = TailState::Diverged { at, master: never, slave: never };
                 seeker.member.diverged(tails, &seeker.own, other, |_| String::new()).unwrap()
+            }
+            // A repair takes time, and first notes what the master lacks.
+            Lengths::Compare(_) if seeker.is_master() && !rest.is_empty() && own.lacks.is_none() => {
+                seeker.member.behind(&Size(other.end - seeker.own.end), &"a repair runs", None)
             }
             Lengths::Compare(_) if seeker.is_master() && !rest.is_empty() => {
                 let (bytes, store) = (rest.len() as u64 * MESSAGE, &mut self.unit_mut(seeker.at, seeker.name).store);

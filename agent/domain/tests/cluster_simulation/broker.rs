@@ -36,6 +36,8 @@ pub struct Store {
     /// How many of them the next flush writes.
     dirty: usize,
     pub is_unclean: bool,
+    /// How far the agent knows that a master's log once reached.
+    pub reached: u64,
     /// The timeline that it has joined, unless that is the first.
     pub joined: Option<u64>,
     /// Its id among the controllers.
@@ -104,6 +106,8 @@ pub struct Process {
     /// Whom a member waits for.
     pub quorum: Quorum,
     pub puts: u32,
+    /// How many sends in a row it has acknowledged alone, while its agent could see that it is cut off.
+    pub cut_off_puts: u32,
 }
 
 impl Process {
@@ -250,6 +254,7 @@ impl World {
             waits_for: if is_member { 1 } else { 2 },
             quorum: Quorum::default(),
             puts: 0,
+            cut_off_puts: 0,
         });
         self.note(at, format_args!("{} starts as {} of {}", launch.instance, launch.role, instance.version));
     }

@@ -5,7 +5,7 @@ use crate::{
     broker::{Process, Unit},
     world::{Checked, World},
 };
-use rocketmq_agent_domain::rocketmq::flush::Flush;
+use rocketmq_agent_domain::{health::fence::SETTLES, rocketmq::flush::Flush};
 use std::{
     collections::{BTreeMap, BTreeSet},
     time::Duration,
@@ -130,7 +130,11 @@ impl World {
         if waits && copy.is_none() {
             return Err("waits for its slave in vain");
         }
-        let (is_alone, name) = (copy != Some(number), self.hosts[at].name.clone());
+        let log = |at: usize| &self.hosts[at].units[group].store.log;
+        // A slave of another branch is cut at the fork later, so its copy does not count.
+        let is_alone = copy != Some(number) || follower.is_some_and(|slave| !log(slave).starts_with(log(at)));
+        let name = self.hosts[at].name.clone();
+        self.check_majority(at, group, is_alone);
         let message = &mut self.clients.messages[number];
         (message.is_acknowledged, message.is_alone) = (true, is_alone);
         message.is_waived |= self.hosts[at].is_given_up;
@@ -141,6 +145,17 @@ impl World {
             self.violate(format!("{group} on {name} is the second master that acknowledges on timeline {timeline:?}"));
         }
         Ok(())
+    }
+
+    /// Rule 3: a master that hears no majority of three config hosts soon stops, because the others may promote its slave.
+    fn check_majority(&mut self, at: usize, group: &str, is_alone: bool) {
+        let host = &self.hosts[at];
+        let knows = host.is_cut_off && host.has_agent && host.applied.document().config_hosts().len() > 2;
+        let process = self.unit_mut(at, group).process.as_mut().unwrap();
+        process.cut_off_puts = if is_alone && knows && process.epoch.is_none() { process.cut_off_puts + 1 } else { 0 };
+        if crate::world::TICK * process.cut_off_puts > SETTLES {
+            self.violate(format!("{group} on {} goes on alone without a majority", self.hosts[at].name));
+        }
     }
 
     /// Returns the member that the consumer reads from: the newest master, else a slave that has its last message.

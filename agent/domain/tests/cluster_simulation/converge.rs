@@ -24,7 +24,7 @@ use rocketmq_agent_domain::{
     runtime::{self, Action, Fencing, Memory},
     vocabulary::{Fact, HostName, Role, Size},
 };
-use std::collections::BTreeMap;
+use std::{collections::BTreeMap, time::Duration};
 
 /// What an agent remembers about one process.
 #[derive(Clone, Default)]
@@ -32,6 +32,20 @@ pub struct Gate {
     pid: u32,
     memory: Memory,
     fencing: Fencing,
+    /// When it last noted the end of a master's log, and that end.
+    sighting: (Duration, u64),
+}
+
+impl Gate {
+    /// Returns how much of a master's log is surely on its disk, as `admission/memory.rs` does.
+    fn sure_end(&mut self, now: Duration, end: u64) -> u64 {
+        let (at, before) = self.sighting;
+        if before > 0 && now < at + Duration::from_secs(60) {
+            return 0;
+        }
+        self.sighting = (now, end);
+        before.max(end.min(1))
+    }
 }
 
 impl World {
@@ -63,6 +77,8 @@ impl World {
                 self.converge_master(at, instance, facts, &mut gate);
                 self.rewind(at, name);
                 self.compare_running(at, instance);
+                let (now, store) = (self.now, &mut self.unit_mut(at, name).store);
+                store.reached = store.reached.max(gate.sure_end(now, store.end()));
             }
             Some(ServiceFacts::Broker(_)) => self.resend(at, instance),
             _ => gate.memory.observe_silence(|| self.hosts[at].units[name].file.clone()),

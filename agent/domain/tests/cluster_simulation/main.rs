@@ -16,6 +16,7 @@ mod liveness;
 mod probe;
 mod register;
 mod schedule;
+mod second_faults;
 mod terminal;
 mod world;
 
@@ -119,6 +120,12 @@ fn operations_and_faults_lose_no_message_and_leave_no_dead_end() {
 #[test]
 fn conversions_and_faults_lose_no_message_and_leave_no_dead_end() {
     check((conversions::cluster, conversions::play), 4, EXPECTED_OF_CONVERSIONS);
+}
+
+#[test]
+fn second_faults_make_no_empty_or_second_master_and_leave_no_dead_end() {
+    let expected = ["short store", "repair interrupted", "branch left", "fence CutOff", "clock set back in a turn"];
+    check((schedule::cluster, second_faults::play), 4, &expected);
 }
 
 /// Plays a story on one in `share` of the seeds.

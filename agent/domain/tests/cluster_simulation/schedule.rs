@@ -158,7 +158,7 @@ impl World {
         self.random.choice(members).unwrap()
     }
 
-    fn any_group(&mut self) -> BrokerName {
+    pub fn any_group(&mut self) -> BrokerName {
         let groups: Vec<BrokerName> = self.placement().group_names().into_iter().cloned().collect();
         self.random.choice(groups).unwrap()
     }
@@ -291,7 +291,7 @@ impl World {
         }
     }
 
-    fn cut_off(&mut self, at: usize) {
+    pub fn cut_off(&mut self, at: usize) {
         self.event(at, "partition");
         (self.hosts[at].is_cut_off, self.hosts[at].lost_at) = (true, self.now);
     }

@@ -1,0 +1,115 @@
+//! Second faults that hit a group in a narrow state, which [`crate::schedule`] seldom reaches.
+
+use crate::{
+    commands::Command,
+    world::{Checked, World, index},
+};
+use std::time::Duration;
+
+const LIMIT: Duration = Duration::from_secs(300);
+
+/// A group, and the hosts of its members.
+struct Pair {
+    group: String,
+    master: usize,
+    slave: usize,
+}
+
+pub fn play(world: &mut World, seed: u64) -> Checked {
+    world.run(50)?;
+    let (group, placement) = (world.any_group(), world.placement());
+    let (master, slave) = (placement.master(&group).unwrap(), &placement.slaves(&group).next().unwrap().host);
+    let pair = Pair { group: group.to_string(), master: index(master), slave: index(slave) };
+    let stories =
+        [short_store, broken_repair, unwatched_fork, lone_master, drained_survivor, early_clock, lost_upgrade];
+    stories[seed as usize % stories.len()](world, &pair)?;
+    world.recover()
+}
+
+/// The master boots with an empty or older store while its slave is away. Later a person puts the store back.
+fn short_store(world: &mut World, Pair { group, master, slave }: &Pair) -> Checked {
+    world.switch_off(*slave, true);
+    world.pause(30)?;
+    world.switch_off(*master, true);
+    let (length, store) = (world.random.usize(0..3), world.unit_mut(*master, group).store.clone());
+    world.unit_mut(*master, group).store.cut(length);
+    world.event(*master, "short store");
+    world.boot(*master);
+    world.run(40)?;
+    world.unit_mut(*master, group).store = store;
+    Ok(())
+}
+
+/// The slave's host goes while the master takes its tail back, and the master's host boots once more.
+fn broken_repair(world: &mut World, Pair { group, master, slave }: &Pair) -> Checked {
+    world.switch_off(*master, false);
+    world.run(4)?;
+    world.boot(*master);
+    if world.run_until(LIMIT, |world| world.hosts[*master].units[group].store.lacks.is_some())? {
+        world.event(*master, "repair interrupted");
+    }
+    world.switch_off(*slave, true);
+    world.switch_off(*master, true);
+    world.boot(*master);
+    world.run(40)
+}
+
+/// A slave of another branch connects while no agent can stop it.
+fn unwatched_fork(world: &mut World, Pair { master, slave, .. }: &Pair) -> Checked {
+    world.switch_off(*master, false);
+    world.kill_agent(*slave);
+    world.cut_off(*slave);
+    world.boot(*master);
+    world.run(40)?;
+    world.hosts[*slave].is_cut_off = false;
+    world.run(30)
+}
+
+/// A master acknowledges alone, and is then cut off.
+fn lone_master(world: &mut World, Pair { master, slave, .. }: &Pair) -> Checked {
+    world.switch_off(*slave, true);
+    world.run(10)?;
+    world.cut_off(*master);
+    world.boot(*slave);
+    world.run(30)
+}
+
+/// Liveness rule 3: an undrain needs neither the lost host nor the end of a trial.
+fn drained_survivor(world: &mut World, Pair { master, slave, .. }: &Pair) -> Checked {
+    let host = world.hosts[*slave].name.clone();
+    world.command(*slave, &Command::Drain { host: host.clone(), keep: true }, 0);
+    world.run(20)?;
+    if world.random.bool() {
+        world.command(*slave, &Command::Apply { confirm_within: Some(3 * LIMIT) }, 0);
+    }
+    world.pause(30)?;
+    world.switch_off(*master, false);
+    world.pause(30)?;
+    let ends = world.command(*slave, &Command::Undrain(host), 0)
+        && world.run_until(LIMIT, |world| world.hosts[*slave].drained().is_none())?;
+    ends.then_some(()).ok_or_else(|| "a drain does not end while the other host is lost".to_owned())
+}
+
+/// A clock steps back while a master is drained for its turn.
+fn early_clock(world: &mut World, Pair { group, master, .. }: &Pair) -> Checked {
+    world.command(*master, &Command::Switchover(group.parse().unwrap()), 0);
+    if world.run_until(LIMIT, |world| world.ask(*master, *master, group).is_some_and(|it| it.is_read_only))? {
+        world.pause(8)?;
+        world.event(*master, "clock set back in a turn");
+        world.hosts[*master].skew -= 10_800_000;
+    }
+    Ok(())
+}
+
+/// Liveness rule 3: a promotion ends an upgrade, which would otherwise hold back every other operation.
+fn lost_upgrade(world: &mut World, Pair { master, .. }: &Pair) -> Checked {
+    world.command(*master, &Command::Upgrade { version: "5.5.0".parse().unwrap(), canary: None }, 0);
+    world.pause(60)?;
+    world.switch_off(*master, false);
+    world.run(35)?;
+    world.promote_lost(*master)?;
+    match world.placement().timelines.is_empty() || world.document().upgrade().is_none() {
+        true => Ok(()),
+        false => Err("an upgrade still waits for the lost host after a promotion".to_owned()),
+    }
+}
