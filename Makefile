@@ -43,7 +43,7 @@ QUICK := $(filter-out catalogue cluster hosts sources,$(sort \
 # Of these, the ones that wait most of the time.
 WAIT := http refusals sync
 
-.PHONY: help page docs setup build release distribution client catalogue lint quick as-root fuzz sim sources monitoring cluster $(CLAIMS) \
+.PHONY: help page docs setup build release distribution client catalogue lint quick as-root fuzz sim mutants sources monitoring cluster $(CLAIMS) \
 	$(BUILDS) $(HALVES) rollout-claims hosts-claims hosts hosts-tools released more soak campaign guarantees test test-all demo clean-demo bench packaging-tools package-parts deb rpm tar dist arm64 packages-check
 
 help: ## This list
@@ -62,6 +62,7 @@ lint: setup ## Formatting, and the linters of all languages; warnings are errors
 	cargo fmt --check
 	shellcheck --severity=warning $$(git ls-files .ci/run packaging tests | xargs grep -lE '^#!.*(bash|/sh)')
 	tests/lint/run.sh
+	tests/mutants/run.py --check
 	cargo clippy --workspace --all-targets -- -D warnings
 
 quick: setup ## The tests that start no RocketMQ
@@ -94,6 +95,9 @@ sim: export SEEDS ?= 100000
 sim: export STATES ?= 80000
 sim: setup ## Config sync, changes of members and whole clusters under every fault, from seeds; one again: SEED=n make sim
 	cargo test --profile simulation -p rocketmq-agent-domain --test simulation --test membership --test cluster_simulation -- --nocapture
+
+mutants: setup ## Take each fix of tests/mutants/mutants.txt out, and check that the simulation finds the fault
+	tests/mutants/run.py
 
 sources: setup ## The tests on a document that lies in etcd, behind an address or in a Git repository
 	@tests/setup.sh etcd ssh
@@ -190,6 +194,7 @@ more: hosts-tools released arm64 $(MORE_CLIENTS) $(GO_CLIENT) ## Clusters and ho
 		MODE=witness SHRINK=0 SCHEDULE=tests/hosts/campaign/$$name.schedule tests/hosts/run.sh --campaign; done
 	MODE=single SHRINK=0 SCHEDULE=tests/hosts/campaign/each.schedule tests/hosts/run.sh --campaign
 	SEED=1 SHRINK=0 SCHEDULE=tests/hosts/campaign/full-queues.schedule tests/hosts/run.sh --campaign
+	SEED=3 SHRINK=0 SCHEDULE=tests/hosts/campaign/de5c657e.schedule tests/hosts/run.sh --campaign
 
 soak: hosts-tools ## Losses of power at random moments under load, SOAK=50 of them; the same ones again: SEED=n
 	SOAK=$(or $(SOAK),50) tests/hosts/run.sh --soak $(if $(RESUME),--resume)
