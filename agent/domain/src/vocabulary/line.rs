@@ -67,9 +67,10 @@ impl Shown {
         match c {
             // RocketMQ's logs contain many tabs.
             '\t' | '\u{a0}' => Self::Itself(' '),
-            // `escape_debug` would escape these because of their meaning in a program. The last one is the space in
-            // Chinese texts.
-            '"' | '\'' | '\\' | '\u{3000}' => Self::Itself(c),
+            // `escape_debug` would escape quotes, backslashes and the space in Chinese texts.
+            ' '..='~' | '\u{3000}' => Self::Itself(c),
+            // Every finding has a Chinese text, and `escape_debug` searches long tables for each of its characters.
+            '\u{4e00}'..='\u{9fff}' | '，' | '：' | '；' => Self::Itself(c),
             _ => Self::Escaped(c.escape_debug()),
         }
     }
