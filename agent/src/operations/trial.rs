@@ -10,9 +10,9 @@ use crate::{
 };
 use rocketmq_agent_domain::register::{
     ChangeOutcome, Entry,
-    document::{Change, Document, Trial},
+    document::{Change, Countdown, Document},
 };
-use std::time::Duration;
+use std::time::{Duration, Instant};
 use tokio::time::sleep;
 use tracing::{info, warn};
 
@@ -25,10 +25,10 @@ const PAUSE: Duration = Duration::from_secs(5);
 
 /// Watches the document in force for as long as the agent runs.
 pub(super) async fn watch(handle: Handle, audit: Audit) {
-    let mut view = handle.view.clone();
+    let (mut view, mut countdown, began) = (handle.view.clone(), Countdown::default(), Instant::now());
     loop {
         let held = view.borrow_and_update().held.clone();
-        let rest = held.as_ref().and_then(|entry| rest(entry, &handle));
+        let rest = held.as_ref().and_then(|entry| rest(entry, &handle, &mut countdown, began.elapsed()));
         match (held, rest) {
             (Some(held), Some(Duration::ZERO)) => {
                 if handle.has_majority().await {
@@ -49,15 +49,13 @@ pub(super) async fn watch(handle: Handle, audit: Audit) {
 }
 
 /// Returns how long this host must still wait; `None` if it has nothing to revert.
-fn rest(held: &Entry, handle: &Handle) -> Option<Duration> {
-    let Trial { until, .. } = held.document().trial()?;
+fn rest(held: &Entry, handle: &Handle, countdown: &mut Countdown, now: Duration) -> Option<Duration> {
     // An upgrade ends its own trials, unless its file is one that this host cannot work from.
     if held.document().upgrade().is_some() && handle.state().runs == Some(held.mark().generation) {
         return None;
     }
     let place = held.document().config_hosts().iter().position(|host| host == handle.book.me())?;
-    let turn = until + APART * u32::try_from(place).ok()?;
-    Some(turn.since(clock::now()))
+    countdown.rest(held.document(), APART * u32::try_from(place).ok()?, clock::now(), now)
 }
 
 async fn revert(handle: &Handle, held: &Entry, audit: &Audit) {

@@ -25,6 +25,7 @@ use std::{
     fmt,
     hash::{Hash, Hasher},
     sync::Arc,
+    time::Duration,
 };
 
 /// The most bytes that a document's file may have. A thousand hosts need about 200 KiB.
@@ -69,6 +70,21 @@ pub struct Trial {
     pub until: Timestamp,
     /// The document whose content returns.
     pub back_to: DocumentHash,
+}
+
+/// One agent's countdown of a trial, so that a clock which is set back does not prolong it.
+#[derive(Debug, Clone, Copy, Default)]
+pub struct Countdown(Option<(Trial, Duration)>);
+
+impl Countdown {
+    /// Returns the time until `grace` after the end of a document's trial. `now` is by a clock that never jumps.
+    pub fn rest(&mut self, document: &Document, grace: Duration, clock: Timestamp, now: Duration) -> Option<Duration> {
+        let trial = document.trial()?;
+        let length = trial.until.since(document.change().map_or(clock, |change| change.time));
+        self.0.take_if(|(known, _)| *known != trial);
+        let (_, end) = *self.0.get_or_insert((trial, now + length));
+        Some((trial.until + grace).since(clock).min((end + grace).saturating_sub(now)))
+    }
 }
 
 /// The first document of an epoch: generation 1, or a document that an override committed.
