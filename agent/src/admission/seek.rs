@@ -82,6 +82,12 @@ impl Admission {
             }
             return Ok(!is_to_stop);
         }
+        // Before any wait, because a person may promote it meanwhile.
+        let log = LocalLog::new(store.commit_log.clone(), self.account);
+        let seeker = Seeker { instance, launch, store, partner, log, timeline };
+        if launch.role == Role::Slave && seeker.is_unclean().await? {
+            mark::may_lack_messages(launch)?;
+        }
         // A clone has the name, the secret and the stores of its original. Its slave would acknowledge in that one's place.
         if let Some(cause) = machine::addresses().ok().and_then(|all| plan::missing_address(&inventory.desired, &all)) {
             self.tell(name, tries, Pending { cause, end: None, lacks: false });
@@ -181,9 +187,6 @@ impl Admission {
             let (topology, desired) = (&inventory.cluster.topology, &inventory.desired);
             let channel = Channel::open(self, topology, desired, partner, &store.broker)?;
             tries.has_channel = channel.log.is_some();
-            if launch.role == Role::Slave && seeker.is_unclean().await? {
-                mark::may_lack_messages(launch)?;
-            }
             let outcome = match missed {
                 Some(missed) => self.rejoin(&seeker, missed, &channel, tries).await?,
                 None => self.ask(&seeker, &channel, tries).await?,

@@ -226,6 +226,7 @@ impl Daemon {
             journal: Journal::new(events.clone()),
             since: BTreeMap::new(),
             ends: BTreeMap::new(),
+            master_ends: Default::default(),
             events,
             trends: Trends::open(&settings.state_dir),
             hangs: Hangs::default(),

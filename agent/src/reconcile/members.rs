@@ -124,8 +124,9 @@ impl<S: Supervisor> Reconciler<S> {
     }
 
     /// Records whether a slave is in sync, for a person who wants to promote it.
-    pub(super) fn note_in_sync(&self, goal: &Goal, instance: &InstanceReport) {
+    pub(super) fn note_in_sync(&mut self, goal: &Goal, instance: &InstanceReport) {
         let slave = goal.desired.instance(&instance.instance).filter(|it| it.launch.role == Role::Slave);
+        let slave = slave.filter(|_| self.master_ends.is_reached(instance));
         if let Some(Err(error)) = slave.map(|slave| mark::is_in_sync(&slave.launch)) {
             warn!(instance = %instance.instance, "{}: {:#}", instance.instance, anyhow::Error::from(error));
         }

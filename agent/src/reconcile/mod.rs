@@ -88,6 +88,7 @@ pub struct Reconciler<S> {
     pub since: BTreeMap<InstanceName, (health::report::State, Timestamp)>,
     /// Why instances ended that have not been ready since.
     pub ends: BTreeMap<InstanceName, Cause>,
+    pub master_ends: health::in_sync::MasterEnds,
     /// What happened on this host.
     pub events: Events,
     /// Figures of the last hours.
@@ -142,8 +143,8 @@ impl<S: Supervisor> Reconciler<S> {
         self.limit(goal).await;
         for instance in report.instances.iter().filter(|instance| instance.is_ready()) {
             self.supervisor.settled(&instance.instance);
-            self.note_in_sync(goal, instance);
         }
+        report.instances.iter().for_each(|instance| self.note_in_sync(goal, instance));
         let mut failed: Vec<&Step> = Vec::new();
         for step in &plan.steps {
             if failed.iter().any(|failed| failed.is_needed_for(step, &desired)) {

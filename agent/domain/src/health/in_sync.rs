@@ -1,10 +1,10 @@
 //! Defines "in sync": how far a slave may be behind its master, and what is safe at that lag. No other module compares
 //! a lag with a limit.
 
-use super::facts::MemberFacts;
-use crate::vocabulary::{Fact, Size};
+use super::{facts::MemberFacts, report::InstanceReport};
+use crate::vocabulary::{Fact, InstanceName, Size};
 use serde::{Deserialize, Serialize};
-use std::fmt;
+use std::{collections::BTreeMap, fmt};
 
 /// Bytes of its master's commit log that a slave lacks.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
@@ -40,6 +40,22 @@ impl Lag {
 impl fmt::Display for Lag {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         Size(self.0).fmt(f)
+    }
+}
+
+/// Where each ready slave's master ended at an earlier look. A slave is ready within `broker.max_lag`, so a new one may
+/// still lack old messages. Under load its lag is seldom zero.
+#[derive(Debug, Clone, Default)]
+pub struct MasterEnds(BTreeMap<InstanceName, u64>);
+
+impl MasterEnds {
+    /// Takes in a look at a slave. Returns whether it has all that its master had then, or has now.
+    pub fn is_reached(&mut self, slave: &InstanceReport) -> bool {
+        let earlier = self.0.remove(&slave.instance);
+        let Some((own, Lag(lag))) = slave.max_offset.zip(slave.lag).filter(|_| slave.is_ready()) else { return false };
+        let end = earlier.filter(|_| lag > 0).unwrap_or(own + lag);
+        self.0.extend((own < end).then(|| (slave.instance.clone(), end)));
+        own >= end
     }
 }
 
