@@ -6,7 +6,7 @@ use rocketmq_agent_domain::{
     cluster_file::{choices::Restart, problem::Problem},
     desired::{Desired, Instance, desired},
     language::Text,
-    placement::lineage::successor,
+    placement::lineage::{other_namesrv, successor},
     plan::{self, hazards},
     register::document::{Document, lines::differences},
     rocketmq::online::{self, Live},
@@ -73,6 +73,12 @@ pub(super) fn of_files(
                     "{name}：不再在文件中；它运行着的其余部分不去动\n"
                 );
                 text += &gone(&old, None, next);
+                if let Some(other) = other_namesrv(&before.placement, &next.placement, &old.host) {
+                    text += &text!(
+                        "{name}: namesrv will be stopped; clients must know another NameServer, such as that on {other}\n",
+                        "{name}：namesrv 会被停止；客户端必须知道另一个 NameServer，例如 {other} 上的\n"
+                    );
+                }
             }
             (Some(old), Some(new)) => text += &(host(&old, &new, &mut restarted) + &gone(&old, Some(&new), next)),
             (None, None) => {}

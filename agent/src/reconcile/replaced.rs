@@ -1,8 +1,8 @@
 //! Stops brokers that no longer have their place.
 //!
 //! If the newest committed document gives a broker's place to another host, the broker is stopped and loses its permit.
-//! Nothing starts it again, not even a boot, because two masters of one group would divide its messages. This is the
-//! only case in which an instance that left the cluster file does not keep running.
+//! Nothing starts it again, not even a boot, because two masters of one group would divide its messages. The NameServer
+//! of a host that has left stops too. Any other instance that left the cluster file keeps running.
 //!
 //! If a group has had another master since a broker was started, the broker is stopped at once. It starts again when
 //! its store has been compared.
@@ -23,7 +23,9 @@ pub(super) fn replaced(goal: &Goal, processes: &Processes) -> BTreeMap<InstanceN
     let Some(held) = &goal.held else { return BTreeMap::new() };
     let own = goal.desired.instances.iter().map(|instance| &instance.launch.instance);
     let names = own.chain(processes.keys());
-    names.filter_map(|name| Some((name.clone(), seat::replaced(held, &goal.desired.host, name)?))).collect()
+    let brokers = names.filter_map(|name| Some((name.clone(), seat::replaced(held, &goal.desired.host, name)?)));
+    let namesrv = seat::replaced_namesrv(held, &goal.cluster.placement, &goal.desired.host);
+    brokers.chain(namesrv.map(|cause| (InstanceName::namesrv(), cause))).collect()
 }
 
 impl<S: Supervisor> Reconciler<S> {
@@ -38,8 +40,10 @@ impl<S: Supervisor> Reconciler<S> {
             }
             warn!(instance = %name, "{name}: stopped: {}", cause.what);
             let failed = |error: anyhow::Error| warn!(instance = %name, "{name}: {error:#}");
-            // Hold it first, so that nothing starts it again if the agent dies meanwhile.
-            self.admission.hold(name, cause, None).unwrap_or_else(failed);
+            // Hold it first, so that nothing starts it again if the agent dies meanwhile. A NameServer has no permit.
+            if *name != InstanceName::namesrv() {
+                self.admission.hold(name, cause, None).unwrap_or_else(failed);
+            }
             self.supervisor.retire(name).await.unwrap_or_else(|error| failed(error.into()));
             self.supervisor.stop(name).await.unwrap_or_else(|error| failed(error.into()));
         }

@@ -7,7 +7,10 @@
 use super::finding;
 use crate::{
     cluster_file::choices::Admission,
-    placement::{Placement, lineage::successor},
+    placement::{
+        Placement,
+        lineage::{other_namesrv, successor},
+    },
     register::{Entry, Judgement, compare_entries},
     vocabulary::{Cause, HostName, InstanceName},
 };
@@ -42,6 +45,18 @@ pub fn replaced(entry: &Entry, host: &HostName, instance: &InstanceName) -> Opti
     let successor = successor(entry.document().placement(), host, instance)?;
     let generation = entry.mark().generation;
     Some(finding::REPLACED.with(&[("instance", instance), ("successor", successor), ("generation", &generation)]))
+}
+
+/// Returns why the NameServer of a host that has left the cluster stops. `applied` is the placement that the host follows.
+pub fn replaced_namesrv(entry: &Entry, applied: &Placement, host: &HostName) -> Option<Cause> {
+    let (document, instance) = (entry.document(), InstanceName::namesrv());
+    let other = other_namesrv(applied, document.placement(), host)?;
+    let cause = finding::REPLACED.with(&[
+        ("instance", &instance),
+        ("successor", other),
+        ("generation", &document.generation()),
+    ]);
+    document.topology().is_ok_and(|it| it.host(host).is_none()).then_some(cause)
 }
 
 /// Returns why a broker must not start with this host's settings: `newest` has a newer master for its group, and this

@@ -164,6 +164,14 @@ pub fn hand_overs_from(
     masters.filter(|(group, master)| master != leaving && !serves(group, master)).collect()
 }
 
+/// Returns a host whose NameServer clients know beside that of a host which leaves. Brokers drop the leaving one in turn,
+/// and clients that stay with it would keep a route without some groups.
+pub fn other_namesrv<'p>(before: &Placement, after: &'p Placement, host: &HostName) -> Option<&'p HostName> {
+    let has = |placement: &Placement, host: &HostName| placement.namesrvs.iter().any(|seat| seat.host == *host);
+    let leaves = has(before, host) && !has(after, host);
+    after.namesrvs.iter().map(|seat| &seat.host).find(|other| leaves && has(before, other))
+}
+
 /// Returns the host that serves a broker's group instead of `host`: the group has members, and none of them is on
 /// `host`. `None` if the broker still belongs on `host`. Also `None` if the whole group left the file, because then no
 /// other host serves it.
