@@ -68,7 +68,7 @@ def faults(command, **variables):
 
 
 def is_found(program, name, seeds):
-    for first, story in product(range(1, seeds, BATCH), STORIES):
+    for first, story in [(1, "rare_sequences"), *product(range(1, seeds, BATCH), STORIES)]:
         command = [program, story]
         for seed, rule in faults(command, MUTANT=name, FIRST_SEED=str(first), SEEDS=str(BATCH)):
             if subprocess.run(command, env={"SEED": seed}, capture_output=True).returncode == 0:

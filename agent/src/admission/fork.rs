@@ -49,8 +49,8 @@ impl Admission {
         client: &Client,
     ) -> anyhow::Result<()> {
         let launch = &instance.launch;
-        let unheard = tries.granted.iter().filter(|(_, grounds)| matches!(grounds, Grounds::Alone | Grounds::Clean));
-        let silent: BTreeSet<HostName> = unheard.map(|(host, _)| host.clone()).filter(|_| !own.is_empty()).collect();
+        let unheard = tries.granted.iter().filter(|(_, grounds)| grounds.begins_branch(own.is_empty()));
+        let silent: BTreeSet<HostName> = unheard.map(|(host, _)| host.clone()).collect();
         // Without a channel no agent could ever close the branch.
         let begins_branch = tries.has_channel && !silent.is_empty();
         if missed.map_or(is_unclean || begins_branch, |missed| missed.lost.is_some()) {

@@ -12,14 +12,15 @@ use super::{
     seeker::{Attempt, Seeker, Tries},
 };
 use crate::{
+    host::clock,
     store::{
         commit_log::{Comparison, Pair, Side, compare},
-        elected,
+        elected, rewind,
     },
     sync::{PairError, RemoteLog},
 };
 use rocketmq_agent_domain::{
-    admission::{Grounds, Lengths, Pending, enough, finding},
+    admission::{Grounds, Lengths, Pending, enough, finding, rewind::Rewind},
     messages::Finding,
     placement::timeline::Timeline,
     rocketmq::commit_log::{Extent, TailState},
@@ -78,6 +79,12 @@ impl Admission {
         {
             let name = &seeker.launch.instance;
             tracing::warn!(instance = %name, "{name} may deliver the messages of the last minute again: {error:#}");
+        }
+        if takes_over
+            && matches!(done, Ok(Attempt::Granted(_)))
+            && let Some(order) = Rewind::of_heir(&other, seeker.extent().await?.end, clock::now())
+        {
+            rewind::order(seeker.launch, order)?;
         }
         match done {
             Err(PairError::Other(error)) => waits(Some(&error.in_words())),

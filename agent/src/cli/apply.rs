@@ -19,7 +19,11 @@ use crate::{
 use rocketmq_agent_domain::{
     cluster_file::{choices::Restart, is_same_file},
     language::Text,
-    placement::lineage::{keeps_a_copy, keeps_who_hands_over},
+    operations::tails,
+    placement::{
+        Placement,
+        lineage::{keeps_a_copy, keeps_who_hands_over},
+    },
     register::protocol::Protocol,
     vocabulary::{BrokerName, HostName, Role, Span},
 };
@@ -177,21 +181,10 @@ async fn commit(settings: &Settings, change: Change<'_>, how: &How) -> anyhow::R
             }
             let answers = |host: &HostName| asked.iter().any(|it| it.host == *host && it.state.is_some());
             let before = held.document().placement();
-            if before.leaving(&next.placement).next().is_some() {
-                let report = status::of_agent(status::own_agent(settings)).await?;
-                let serves = |group: &BrokerName, host: &HostName| {
-                    report.instance(group.as_str(), host).is_some_and(|it| it.role == Role::Master && it.answers)
-                };
-                keeps_a_copy(before, &next.placement, answers, |group, host| {
-                    let slave = report.instance(group.as_str(), host);
-                    let follows = before.is_elected(group) && slave.is_some_and(|it| it.is_ready());
-                    serves(group, host)
-                        || follows
-                        || slave.is_some_and(|it| it.in_sync_in(before.timeline(group)).is_some())
-                })?;
-                keeps_who_hands_over(before, &next.placement, serves)?;
-            }
             leaving = unread::of_leaving(held.document(), &next).await;
+            if before.leaving(&next.placement).next().is_some() {
+                leaving.unknown.extend(check_copies(settings, (before, &next.placement), answers).await?);
+            }
             changes::between(held.document(), &next)?.into()
         }
     };
@@ -242,6 +235,26 @@ async fn commit(settings: &Settings, change: Change<'_>, how: &How) -> anyhow::R
         wait(status::own_agent(settings), generation, restart).await?;
     }
     Ok(exit_code::code(exit_code::OK))
+}
+
+/// Refuses a change that leaves a group without its messages. Returns a warning for each slave that may leave with some.
+async fn check_copies(
+    settings: &Settings,
+    (before, after): (&Placement, &Placement),
+    answers: impl Fn(&HostName) -> bool,
+) -> anyhow::Result<Vec<Text>> {
+    let report = status::of_agent(status::own_agent(settings)).await?;
+    let serves = |group: &BrokerName, host: &HostName| {
+        report.instance(group.as_str(), host).is_some_and(|it| it.role == Role::Master && it.answers)
+    };
+    keeps_a_copy(before, after, answers, |group, host| {
+        let slave = report.instance(group.as_str(), host);
+        let follows = before.is_elected(group) && slave.is_some_and(|it| it.is_ready());
+        serves(group, host) || follows || slave.is_some_and(|it| it.in_sync_in(before.timeline(group)).is_some())
+    })?;
+    keeps_who_hands_over(before, after, serves)?;
+    let with_tail = before.leaving(after).filter(|it| tails::has(it, before, &report));
+    Ok(with_tail.map(|seat| tails::warning(&seat.host, &seat.group)).collect())
 }
 
 /// Waits until all instances run with that generation of the file. Restarts that are left to people are not waited for.

@@ -170,11 +170,12 @@ impl Logs {
                 && has_open_store(&member.launch, self.account).map_err(|error| failed(chain(&error)))?;
         let serving = if running { self.end_of_broker(&member).await } else { None };
         let _turn = self.turn.lock().await;
+        let abort = member.launch.store.as_ref().map(|store| store.root.join("abort"));
         let read = log.with(move |files| {
             let end = serving.map_or_else(|| files.end(), Ok)?;
-            Ok((files.min(), end, files.file_size()))
+            Ok((files.min(), end, files.file_size(), abort.is_some_and(|it| it.exists())))
         });
-        let (min, end, file_size) = read.await.map_err(|error| failed(chain(&error)))?;
+        let (min, end, file_size, is_open) = read.await.map_err(|error| failed(chain(&error)))?;
         let forks = branches::of(&member.launch).map_err(|error| failed(chain(&error)))?.forks(from);
         let (role, serving) = (member.launch.role, serving.is_some());
         Ok(Extent {
@@ -188,6 +189,8 @@ impl Logs {
             newest,
             forks,
             promoted_at: mark::promoted_at(&member.launch),
+            rewind: rewind::note(&member.launch).read().unwrap_or_default().and_then(|order| order.debt()),
+            is_open,
         })
     }
 

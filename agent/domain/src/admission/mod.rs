@@ -79,6 +79,12 @@ impl Grounds {
             Self::Compared => 0,
         }
     }
+
+    /// Returns whether a master that starts on these grounds begins a [`branch`]. An empty log is only that of a new group
+    /// if it was closed cleanly: a power loss can take all of a young log.
+    pub fn begins_branch(&self, is_empty: bool) -> bool {
+        *self == Self::Alone || *self == Self::Clean && !is_empty
+    }
 }
 
 /// The end of a commit log that no longer belongs to its group.

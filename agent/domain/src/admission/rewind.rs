@@ -7,6 +7,7 @@
 use super::offsets::{Offsets, merged};
 use crate::{
     health::finding::NOT_REWOUND,
+    rocketmq::commit_log::Extent,
     rocketmq::topics::is_group_of_users,
     vocabulary::{Cause, Timestamp},
 };
@@ -86,6 +87,18 @@ impl Rewind {
     /// Returns whether the master must refuse sends for this order.
     pub fn is_fence(&self) -> bool {
         !self.is_applied && !self.is_overdue && !self.is_unfenced
+    }
+
+    /// Returns the fork and the time, unless a running master has taken the order.
+    pub fn debt(&self) -> Option<(u64, Timestamp)> {
+        (!self.is_applied).then_some((self.fork, self.at))
+    }
+
+    /// Returns the order for a slave that takes over from a stopped master, with a log that has this `end`. Consumers may
+    /// have read more than a master has that crashed, or whose store is emptied or restored.
+    pub fn of_heir(master: &Extent, end: u64, now: Timestamp) -> Option<Self> {
+        let may_be_short = master.is_open || master.end < end;
+        master.rewind.or(may_be_short.then_some((end, now))).map(|(fork, at)| Self::to(fork, at))
     }
 
     pub fn warning(&self) -> Option<Cause> {

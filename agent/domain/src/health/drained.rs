@@ -3,6 +3,7 @@
 use super::{
     cluster::ClusterReport,
     facts::ServiceFacts,
+    fence::Fence,
     finding::{DRAIN_OVERDUE, DRAINED, FENCE_PENDING, GROUP_LEAVES, HALF_CONVERTED, NEW_MASTER, READ_ONLY},
     report::{HostReport, InstanceReport, State},
 };
@@ -62,6 +63,13 @@ fn leaves(report: &mut InstanceReport) {
 pub fn could_serve(report: &InstanceReport) -> bool {
     report.answers
         && report.reasons.iter().all(|cause| DRAINED.is(cause) || NEW_MASTER.is(cause) || READ_ONLY.is(cause))
+}
+
+/// Returns whether an instance can take the clients of a host that is to be drained.
+pub fn can_stand_in(placement: &Placement, it: &InstanceReport) -> bool {
+    // A master that goes on without the slave of a drained host is not ready, but it serves.
+    let serves = it.is_ready() || !placement.drained.is_empty() && it.sync_lowered == Some(true);
+    serves && !it.fences.contains(&Fence::Restart)
 }
 
 /// Returns an instance of a drained host that could not serve yet; `None` if a person may end the drain.

@@ -147,6 +147,11 @@ pub fn reached_by<'r>(report: &'r ClusterReport, host: &HostName) -> Option<&'r 
 }
 
 impl Service {
+    /// Returns whether all groups but this one are known to take no sends.
+    pub fn depends_on(&self, group: &str) -> bool {
+        self.groups.iter().all(|it| it.group.as_str() == group || it.writable == Serves::No)
+    }
+
     pub fn of(report: &ClusterReport) -> Self {
         let all = members(report);
         let complete = report.hosts.iter().all(|it| it.report.is_some() || report.sightings.contains_key(&it.host));

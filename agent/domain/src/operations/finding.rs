@@ -36,6 +36,9 @@ findings! {
     WAITS_FOR_SLAVE: "operation-waits",
         "the master of {group} still waits for its slave on {host}", ""
         => "{group} 的主节点仍在等待 {host} 上的从节点", "";
+    OWN_TAIL: "operation-waits",
+        "{host} may have messages of {group} that its master lacks", "let that slave start; `rocketmq-agent explain {group}` says what it waits for"
+        => "{host} 上可能有 {group} 的主节点所没有的消息", "让那个从节点启动；`rocketmq-agent explain {group}` 会说明它在等什么";
     STILL_MASTER: "operation-waits",
         "{host} has the master of {group}", "run `rocketmq-agent group switchover {group}`"
         => "{group} 的主节点在 {host} 上", "运行 `rocketmq-agent group switchover {group}`";
@@ -53,6 +56,11 @@ findings! {
     UNREAD: "operation-waits",
         "{found}", "start its consumers, or run `rocketmq-agent group remove {group} --leave-unread`"
         => "{found}（等待消费）", "启动它的消费者，或运行 `rocketmq-agent group remove {group} --leave-unread`";
+    UNREAD_TAIL: "operation-waits",
+        "{host} may have messages of {group} that its master lacks",
+        "run `rocketmq-agent group recommission {group}` and let that slave get in sync, or `rocketmq-agent group remove {group} --leave-unread`"
+        => "{host} 上可能有 {group} 的主节点所没有的消息",
+        "运行 `rocketmq-agent group recommission {group}` 并让那个从节点同步，或运行 `rocketmq-agent group remove {group} --leave-unread`";
     QUESTION: "operation-waits",
         "the agent checks what the brokers have stored", ""
         => "agent 正在检查 broker 存储的内容", "";

@@ -19,6 +19,7 @@ mod resync;
 mod retirement;
 pub mod running;
 pub mod step;
+pub mod tails;
 #[cfg(test)]
 mod tests;
 pub mod upgrade;

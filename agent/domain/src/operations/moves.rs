@@ -5,6 +5,7 @@ use super::{
     drain, finding,
     membership::Operation,
     step::{Edit, Facts, Memory, Order, Pause, Progress, Verb, in_turn, not_ready},
+    tails,
 };
 use crate::{
     admission,
@@ -13,6 +14,7 @@ use crate::{
         drained::could_serve,
         fence::Fence,
         report::InstanceReport,
+        sighting::Presence,
         turn::{self, Phase},
     },
     placement::{Placement, drained::Drained, lineage::hand_overs_from, timeline::Heirs},
@@ -50,8 +52,15 @@ pub(super) fn step(aim: &Aim, facts: &Facts<'_>, memory: &mut Memory) -> Progres
         )));
     }
     facts.leads_nowhere(host)?;
+    leaves_nothing(aim, host, facts)?;
     match aim {
         Aim::Replace { by, address, .. } => {
+            if facts.topology.needs_every_slave()
+                && placement.slaves_on(host).next().is_some()
+                && placement.conversion.is_none()
+            {
+                release(aim, host, facts, memory)?;
+            }
             let (lost, by, address) = (host.clone(), by.clone(), address.clone());
             Ok(Edit::Operation(Operation::Replace { lost, by, address, heirs: Heirs::new() }))
         }
@@ -59,13 +68,33 @@ pub(super) fn step(aim: &Aim, facts: &Facts<'_>, memory: &mut Memory) -> Progres
     }
 }
 
-/// Takes a host without masters out of the file, when no master waits for its slaves any more.
-fn leave(aim: &Aim, host: &HostName, facts: &Facts<'_>, memory: &mut Memory) -> Progress {
+/// Waits while a host would leave with messages of its own, or with brokers that no agent stops.
+fn leaves_nothing(aim: &Aim, host: &HostName, facts: &Facts<'_>) -> Result<(), Cause> {
+    let is_silent = facts.report.of_host(host).is_none();
+    if is_silent && facts.report.sightings.get(host).is_some_and(|it| it.presence == Presence::Runs) {
+        return Err(finding::HOST_SILENT.with(&[("host", host)]));
+    }
+    // Only this aim can begin with a lost host. Its preview has named the tails.
+    let is_given_up = is_silent && matches!(aim, Aim::RemoveHost { moves, .. } if moves.is_empty());
+    match tails::on(host, facts.document.placement(), facts.report).next() {
+        Some(group) if !is_given_up => Err(finding::OWN_TAIL.with(&[("group", group), ("host", host)])),
+        _ => Ok(()),
+    }
+}
+
+/// Drains a host without masters, and waits until no master relies on its slaves for a send or for a second copy.
+fn release(aim: &Aim, host: &HostName, facts: &Facts<'_>, memory: &mut Memory) -> Result<(), Pause> {
     if !facts.document.placement().drained.contains_key(host) {
-        let drain = Operation::Drain { host: host.clone(), drained: Drained::default(), force: false };
+        let force = matches!(aim, Aim::Replace { .. });
+        let drain = Operation::Drain { host: host.clone(), drained: Drained::default(), force };
         return Err(Pause::commit(Edit::Operation(drain), aim));
     }
-    drain::can_go(host, facts, memory)?;
+    drain::can_go(host, facts, memory)
+}
+
+/// Takes a host without masters out of the file.
+fn leave(aim: &Aim, host: &HostName, facts: &Facts<'_>, memory: &mut Memory) -> Progress {
+    release(aim, host, facts, memory)?;
     let text = without_host(facts.document.text(), host);
     let failure =
         || Pause::Failure(text!("take {host} out of the cluster file by hand", "请手工把 {host} 从集群文件中去掉"));
@@ -76,9 +105,7 @@ fn leave(aim: &Aim, host: &HostName, facts: &Facts<'_>, memory: &mut Memory) -> 
 fn fence(next: &Move, host: &HostName, facts: &Facts<'_>, memory: &mut Memory) -> Result<(), Pause> {
     let (placement, master) = (facts.document.placement(), facts.instance(next.0.as_str(), host)?);
     let turn = master.rollout.as_ref().filter(|turn| turn.verb == turn::Verb::HandOver);
-    // Clients cannot leave the only master that takes sends.
-    let is_only = placement.group_names().into_iter().all(|it| *it == next.0 || placement.retiring.contains_key(it));
-    if is_only || turn.is_some_and(|turn| turn.phase == Phase::Drained) {
+    if placement.only_serving_group() == Some(&next.0) || turn.is_some_and(|turn| turn.phase == Phase::Drained) {
         return Ok(());
     }
     if placement.drained.contains_key(host) {

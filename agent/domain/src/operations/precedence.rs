@@ -4,6 +4,7 @@
 use super::{
     conversion::{self, Shift},
     membership::Operation,
+    retirement,
     step::{Amendment, Edit},
     upgrade as upgrades,
 };
@@ -55,13 +56,18 @@ pub fn ending(document: &Document, intent: &Intent, why: &Text) -> Amendment {
     let (placement, name) = (document.placement(), intent.aim.name());
     let mut intents = with(document, &name, |it| it.outcome = Some(Outcome::Failed(why.to_string())));
     let edit = match &intent.aim {
-        Aim::RemoveHost { host, .. } if placement.drained.contains_key(host) => {
-            Edit::Operation(Operation::Undrain { host: host.clone() })
+        // The host's own agent ends the drain when its brokers could serve.
+        Aim::RemoveHost { host, .. } | Aim::Replace { host, .. } => {
+            placement.drained.get(host).map_or(Edit::Nothing, |drained| {
+                Edit::Operation(Operation::Drain { host: host.clone(), drained: drained.ending(), force: true })
+            })
         }
-        Aim::RemoveGroup { group, is_read, .. } if placement.retiring.contains_key(group) => {
-            intents.extend(is_read.then(|| Intent { aim: Aim::Start(Some(group.clone())), ..intent.clone() }));
-            Edit::Operation(Operation::Recommission { group: group.clone() })
+        // Its senders return when its brokers have started.
+        Aim::RemoveGroup { group, is_read: true, .. } if placement.retiring.contains_key(group) => {
+            intents.push(Intent { aim: Aim::Start(Some(group.clone())), ..intent.clone() });
+            Edit::Nothing
         }
+        Aim::RemoveGroup { group, .. } | Aim::Start(Some(group)) => retirement::recommission(placement, group),
         Aim::Convert(_) if placement.turn().is_some() => {
             intents.extend(conversion::restart(placement, intent));
             Edit::Operation(Operation::Convert(Shift::Turn(None)))
@@ -81,9 +87,10 @@ pub fn intents_after(document: &Document, edit: &Edit) -> Vec<Intent> {
         }
         (Edit::Operation(operation), _) if operation.is_emergency() => None,
         (Edit::Operation(Operation::Promote { group, .. }), aim) if aim.moves().iter().any(|it| it.0 == *group) => None,
-        (Edit::Operation(Operation::Undrain { host }), Aim::RemoveHost { host: leaving, .. }) if host == leaving => {
-            None
-        }
+        (
+            Edit::Operation(Operation::Undrain { host }),
+            Aim::RemoveHost { host: leaving, .. } | Aim::Replace { host: leaving, .. },
+        ) if host == leaving => None,
         // The upgrade sees to the restarts of its rollback too.
         (Edit::File(text, _), Aim::Upgrade(upgrade)) if *text == upgrade.before => {
             Some(Intent { aim: upgrade.going_back("a person rolled it back"), ..intent.clone() })

@@ -7,9 +7,11 @@ use super::{
     membership::Operation,
     phases,
     step::{Edit, Facts, Memory, Pause, Progress, Question, not_ready},
+    tails,
 };
 use crate::{
-    health::{fence::Fence, report::InstanceReport},
+    health::{drained::could_serve, fence::Fence, report::InstanceReport},
+    placement::Placement,
     register::document::intent::Aim,
     vocabulary::BrokerName,
 };
@@ -18,6 +20,27 @@ use std::time::Duration;
 /// For so long the group must have no unread message. A delayed message that becomes due between the questions of one
 /// count is in none of their answers, so this spans two counts.
 const READ: Duration = Duration::from_secs(8);
+
+/// Returns the edit that gives a group its senders back.
+pub(super) fn recommission(placement: &Placement, group: &BrokerName) -> Edit {
+    match placement.retiring.contains_key(group) {
+        true => Edit::Operation(Operation::Recommission { group: group.clone() }),
+        false => Edit::Nothing,
+    }
+}
+
+/// Ends the removal of a group whose brokers have started again, as soon as its master could acknowledge sends.
+pub(super) fn take_back(group: &BrokerName, facts: &Facts<'_>) -> Progress {
+    let placement = facts.document.placement();
+    if placement.retiring.contains_key(group) {
+        let host = facts.master(group)?;
+        let master = facts.instance(group.as_str(), host)?;
+        if !could_serve(master) && master.sync_lowered != Some(true) {
+            return Err(not_ready(master, host).into());
+        }
+    }
+    Ok(recommission(placement, group))
+}
 
 pub(super) fn step(
     group: &BrokerName,
@@ -39,6 +62,10 @@ pub(super) fn step(
             if !master.answers {
                 memory.since("read", false, facts.now);
                 return Err(not_ready(master, host).into());
+            }
+            if let Some(slave) = placement.slaves(group).find(|it| tails::has(it, placement, facts.report)) {
+                memory.since("read", false, facts.now);
+                return Err(finding::UNREAD_TAIL.with(&[("group", group), ("host", &slave.host)]).into());
             }
             let found = memory.recall(Question::Unread(group.clone()), facts.now)?;
             if !memory.lasts("read", found.is_none(), READ, facts.now) {

@@ -215,7 +215,8 @@ fn of_intent(intent: &Intent, facts: &Facts<'_>, memory: &mut Memory) -> Progres
             moves::step(aim, facts, memory)
         }
         Aim::Stop(boots) => phases::stop(boots, facts, memory),
-        Aim::Start(group) => phases::start(group.as_ref(), facts),
+        Aim::Start(None) => phases::start(None, facts),
+        Aim::Start(Some(group)) => phases::start(Some(group), facts).and_then(|_| retirement::take_back(group, facts)),
         Aim::Resync(it) if !it.waits => resync::step(it, facts),
         // These take as long as consumers and restarts do. They have limits and ways out of their own.
         Aim::RemoveGroup { group, leave_unread, is_read } => {

@@ -194,7 +194,8 @@ fn a_group_stops_only_after_it_is_committed_that_its_messages_are_read() {
     let aborted = precedence::ending(&scene.document, scene.document.intents().next().unwrap(), &"no".into());
     scene.commit(aborted);
     assert_eq!(scene.document.intents().next().unwrap().aim, Aim::Start(Some(group())));
-    assert!(scene.document.placement().retiring.is_empty());
+    assert!(!scene.document.placement().retiring.is_empty(), "its brokers start first");
+    assert_eq!(scene.commits_after(1), Edit::Operation(Operation::Recommission { group: group() }));
 }
 
 #[test]

@@ -63,6 +63,12 @@ impl Placement {
         self.brokers.iter().map(|seat| &seat.group).collect()
     }
 
+    /// Returns the group that takes sends, if all others are being removed. Its clients have nowhere to go.
+    pub fn only_serving_group(&self) -> Option<&BrokerName> {
+        let mut serving = self.group_names().into_iter().filter(|group| !self.retiring.contains_key(*group));
+        serving.next().filter(|_| serving.next().is_none())
+    }
+
     /// Returns the number of groups.
     pub fn groups(&self) -> usize {
         self.group_names().len()

@@ -180,8 +180,14 @@ impl Placement {
             }
             if seat.role() == Role::Master {
                 next = next.promote(&seat.group, heirs.get(&seat.group), true)?;
+            } else if let Some(timeline) =
+                next.timelines.get_mut(&seat.group).filter(|it| !seat.elected && it.may_have_more(lost))
+            {
+                // The promoted member may still lack the end of this host's log, which consumers have read.
+                timeline.lost.get_or_insert(lost.clone());
             }
         }
+        next.drained.remove(lost);
         // An empty controller must not vote under the name of one that has made promises.
         let id = self.controllers.iter().map(|seat| seat.id + 1).max().unwrap_or_default();
         for seat in next.controllers.iter_mut().filter(|seat| seat.host == *lost) {

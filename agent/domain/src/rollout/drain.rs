@@ -65,7 +65,7 @@ pub(super) fn drain(mut record: Record, seen: &InstanceReport, facts: &Facts<'_>
 pub(super) fn hand_over(mut record: Record, seen: &InstanceReport, obstacle: Option<Cause>, facts: &Facts<'_>) -> Next {
     let took = facts.now.since(record.since);
     match (seen.role, obstacle) {
-        (Role::Slave, None) if is_wanted(facts) || record.verb == Verb::HandOver => {
+        (Role::Slave, None) if is_wanted(&record.instance, facts) || record.verb == Verb::HandOver => {
             (Some(record.to(Phase::Restoring, facts.now)), Act::Nothing, None)
         }
         (Role::Slave, None) => {

@@ -29,8 +29,10 @@ const PATIENCE: Duration = Duration::from_secs(30);
 
 /// Returns whether a slave's turn starts with a drain of its master: sends wait for the slave, and another group can
 /// take them.
-pub(super) fn is_wanted(facts: &Facts<'_>) -> bool {
-    facts.sync && has_several_groups(facts.order.iter().filter(|seat| !facts.is_retiring(&seat.instance)))
+pub(super) fn is_wanted(group: &InstanceName, facts: &Facts<'_>) -> bool {
+    // A group that is being removed has senders until their routes expire.
+    let counts = |seat: &&InstanceRef| seat.instance == *group || !facts.is_retiring(&seat.instance);
+    facts.sync && has_several_groups(facts.order.iter().filter(counts))
 }
 
 pub(super) fn has_several_groups<'o>(order: impl Iterator<Item = &'o InstanceRef>) -> bool {
@@ -54,7 +56,9 @@ pub fn asks(report: &HostReport) -> bool {
 pub(super) fn is_due(seat: &InstanceRef, facts: &Facts<'_>) -> bool {
     let leads = || instance_of(facts.own, seat).is_some_and(|it| it.role == Role::Master);
     let is_own_master = seat.role.is_broker() && seat.host == facts.own.host && leads();
-    is_own_master && is_wanted(facts) && slave(&seat.instance, facts) == Slave::Moves(Phase::MasterDrains)
+    is_own_master
+        && is_wanted(&seat.instance, facts)
+        && slave(&seat.instance, facts) == Slave::Moves(Phase::MasterDrains)
 }
 
 /// Returns the turn of a group's master, if it drains for its slave.

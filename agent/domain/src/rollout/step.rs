@@ -125,14 +125,14 @@ fn go_on(record: Record, facts: &Facts<'_>) -> Next {
                 let elected = at.and_then(|at| facts.order.get(at)).is_some_and(|seat| seat.role == Role::Member);
                 let next = match elected {
                     // Without another group, clients have nowhere to go meanwhile.
-                    true if facts.by_controllers && !lend::is_wanted(facts) => Phase::HandingOver,
+                    true if facts.by_controllers && !lend::is_wanted(&record.instance, facts) => Phase::HandingOver,
                     // The group elects another master within seconds, so clients need not be sent elsewhere.
                     true if !facts.by_controllers => Phase::Stopping,
                     _ => Phase::Draining,
                 };
                 (Some(record.to(next, facts.now)), Act::Nothing, None)
             }
-            None if record.role == Role::Slave && lend::is_wanted(facts) => {
+            None if record.role == Role::Slave && lend::is_wanted(&record.instance, facts) => {
                 (Some(record.to(Phase::MasterDrains, facts.now)), Act::Nothing, None)
             }
             None => (Some(record.to(Phase::Stopping, facts.now)), Act::Nothing, None),

@@ -97,6 +97,8 @@ impl World {
             newest: instance.broker.as_ref()?.newest_timeline(),
             forks: Vec::new(),
             promoted_at: unit.store.promoted_at,
+            rewind: unit.store.rewind.as_ref().and_then(Rewind::debt),
+            is_open: unit.store.is_unclean,
         })
     }
 
@@ -111,14 +113,12 @@ impl World {
         let member = Member { instance: &launch.instance, role, partner: &launch.partners[0] };
         let seeker = Seeker { at, other: index(member.partner), name, member, own: self.extent(at, name).unwrap() };
         let missed = instance.broker.as_ref().unwrap().timeline.as_ref().filter(|it| it.number > seeker.own.timeline);
-        let attempt = self.find_seat(&seeker).and_then(|()| {
-            let store = &mut self.unit_mut(at, name).store;
-            store.in_sync_at.take_if(|_| store.is_unclean);
-            match missed {
-                _ if launch.role == Role::Member => self.ask_controllers(&seeker, instance, missed),
-                Some(missed) => self.rejoin(&seeker, missed),
-                None => self.ask_partner(&seeker),
-            }
+        let store = &mut self.unit_mut(at, name).store;
+        store.in_sync_at.take_if(|_| store.is_unclean);
+        let attempt = self.find_seat(&seeker).and_then(|()| match missed {
+            _ if launch.role == Role::Member => self.ask_controllers(&seeker, instance, missed),
+            Some(missed) => self.rejoin(&seeker, missed),
+            None => self.ask_partner(&seeker),
         });
         match attempt {
             Ok(grounds) => self.grant(at, instance, grounds),
@@ -146,7 +146,7 @@ impl World {
         let store = &mut unit.store;
         store.reached = store.reached.min(store.end());
         let missed = broker.timeline.as_ref().filter(|it| it.number > store.timeline());
-        let begins_branch = is_master && matches!(grounds, Grounds::Alone | Grounds::Clean) && !store.log.is_empty();
+        let begins_branch = is_master && grounds.begins_branch(store.log.is_empty());
         let may_be_short = missed.map_or(store.is_unclean || begins_branch, |missed| missed.lost.is_some());
         if instance.launch.role == Role::Slave {
             store.rewind = None;
@@ -280,7 +280,13 @@ impl World {
                 if is_promoted
                     && (other.timeline >= timeline.number || !other.running && other.newest >= timeline.number) =>
             {
-                self.compare(seeker, &other)
+                let grounds = self.compare(seeker, &other)?;
+                let takes_over = other.timeline < timeline.number && timeline.lost.is_none();
+                let order = Rewind::of_heir(&other, self.stores(seeker).0.end(), self.clock(seeker.at));
+                if let Some(Rewind { fork, at, .. }) = order.filter(|_| takes_over) {
+                    order_rewind(&mut self.unit_mut(seeker.at, seeker.name).store, fork, at);
+                }
+                Ok(grounds)
             }
             Some(other) if !is_promoted && other.timeline >= timeline.number => {
                 let (own, theirs) = self.stores(seeker);
@@ -295,6 +301,12 @@ impl World {
         let mut tail = self.unit_mut(seeker.at, seeker.name).store.cut(fork);
         let master = self.stores(seeker).1;
         tail.retain(|number| !master.log[fork.min(master.log.len())..].contains(number));
+        let is_late =
+            |number: &usize| master.promoted_at.is_some_and(|at| self.clients.messages[*number].stored_at > at);
+        if is_given_up && tail.iter().any(is_late) {
+            let clock = self.clock(seeker.other);
+            order_rewind(&mut self.unit_mut(seeker.other, seeker.name).store, fork as u64 * MESSAGE, clock);
+        }
         if !tail.is_empty() {
             self.event(seeker.at, if is_given_up { "tail set aside" } else { "branch left" });
         }

@@ -11,6 +11,7 @@ use rocketmq_agent_domain::{
     cluster_file::choices::Restart,
     health::{
         cluster::ClusterReport,
+        in_sync::MasterEnds,
         permission,
         report::{ConfigReport, HostReport, HostView, InstanceReport, OperationReport},
         turn::{self, Phase, Turn},
@@ -21,7 +22,7 @@ use rocketmq_agent_domain::{
         running::{self, Running},
         step::{self, Memory, Order, Question, Step, Verb},
     },
-    register::document::{Change, intent::Aim},
+    register::document::{Change, Countdown, intent::Aim},
     rollout::{self, Record, TurnOrder},
     vocabulary::{Cause, Fact, InstanceName, Line, Timestamp},
 };
@@ -36,6 +37,8 @@ pub struct Agent {
     pub record: Option<Record>,
     pub turns: BTreeMap<InstanceName, Turn>,
     pub gates: BTreeMap<String, Gate>,
+    pub master_ends: MasterEnds,
+    pub countdown: Countdown,
     runs: BTreeMap<String, Run>,
     wish: Option<TurnOrder>,
     /// The last report of each host, and since when the host has been silent.
@@ -94,7 +97,10 @@ impl World {
             let (report, unknown_since) = (known.0.as_deref().cloned(), known.1);
             HostView { host: host.name.clone(), address: Line::default(), report, unknown_since, error: None }
         });
-        ClusterReport::new(own, views.collect())
+        let views: Vec<HostView> = views.collect();
+        let silent = views.iter().map(|view| &view.host).filter(|host| !self.hears(at, index(host)));
+        let sightings = silent.map(|host| (host.clone(), self.sighting(at, host))).collect();
+        ClusterReport::with_sightings(own, views, sightings)
     }
 
     fn run_operations(&mut self, at: usize, own: &HostReport, report: &mut Option<ClusterReport>) {

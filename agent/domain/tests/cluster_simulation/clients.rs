@@ -5,7 +5,7 @@ use crate::{
     broker::{Process, Unit},
     world::{Checked, World},
 };
-use rocketmq_agent_domain::{health::fence::SETTLES, rocketmq::flush::Flush};
+use rocketmq_agent_domain::{health::fence::SETTLES, rocketmq::flush::Flush, vocabulary::Timestamp};
 use std::{
     collections::{BTreeMap, BTreeSet},
     time::Duration,
@@ -17,6 +17,8 @@ const ROUTE_AGE: Duration = Duration::from_secs(30);
 #[derive(Clone, Default)]
 pub struct Message {
     pub group: String,
+    /// By its master's clock.
+    pub stored_at: Timestamp,
     pub is_acknowledged: bool,
     /// No slave had it when it was acknowledged.
     pub is_alone: bool,
@@ -88,7 +90,11 @@ impl World {
         let mut failure = route.is_empty().then(|| "no master is in the route".to_owned());
         let before = std::mem::take(&mut self.clients.streaks);
         for (at, group) in route {
-            self.clients.messages.push(Message { group: group.clone(), ..Message::default() });
+            self.clients.messages.push(Message {
+                group: group.clone(),
+                stored_at: self.clock(at),
+                ..Message::default()
+            });
             match self.put(at, &group, self.clients.messages.len() - 1) {
                 Ok(()) => drop(self.clients.streaks.insert(group.clone(), before.get(&group).unwrap_or(&0) + 1)),
                 Err(why) => failure = Some(format!("{group} on {} {why}", self.hosts[at].name)),
@@ -100,13 +106,13 @@ impl World {
         }
     }
 
-    /// Returns whether a member of the only group that takes sends is in a turn. Clients have nowhere to go then.
+    /// Returns whether a member of the only group that takes sends is in a turn, or changes its role. Clients have
+    /// nowhere to go then.
     fn restarts_only_group(&self) -> bool {
-        let placement = self.placement();
-        let serving: Vec<_> =
-            placement.group_names().into_iter().filter(|it| !placement.retiring.contains_key(*it)).collect();
+        let Some(only) = self.placement().only_serving_group() else { return false };
+        let mut moves = self.document().intents().flat_map(|it| it.aim.moves());
         let mut turns = self.hosts.iter().filter_map(|host| host.record.as_ref());
-        matches!(serving[..], [only] if turns.any(|turn| turn.instance.as_str() == only.as_str()))
+        turns.any(|turn| turn.instance.as_str() == only.as_str()) || moves.any(|(group, _)| group == only)
     }
 
     /// Stores a message. As in RocketMQ, the write permission only changes the route.
@@ -171,12 +177,21 @@ impl World {
         members.max_by_key(|(_, it)| (it.store.timeline(), it.is_master())).map(|(at, _)| at)
     }
 
+    /// Returns whether an old master has served beside this one. Its return moves the consumer back.
+    fn has_rival(&self, at: usize, group: &str) -> bool {
+        let own = &self.hosts[at].units[group].store;
+        let is_late = |number: &usize| own.promoted_at.is_some_and(|at| self.clients.messages[*number].stored_at > at);
+        let mut stores = self.hosts.iter().filter_map(|host| Some(&host.units.get(group)?.store));
+        stores.any(|it| it.timeline() < own.timeline() && it.log.last().is_some_and(is_late))
+    }
+
     /// Reads every queue to its end. Rule 2: no acknowledged message lies unread before the consumer's offset.
     pub fn consume(&mut self) {
         let goal = self.newest().clone();
         for group in goal.document().placement().group_names().into_iter().map(|group| group.as_str()) {
             let mut cursor = self.clients.cursors.get(group).cloned().unwrap_or_default();
             let Some(at) = self.source(group, &cursor).filter(|_| !self.clients.is_consumer_paused) else { continue };
+            let has_rival = self.has_rival(at, group);
             let (unit, messages) = (&self.hosts[at].units[group], &mut self.clients.messages);
             let (mut log, Process { pid, epoch, quorum, .. }) = (&unit.store.log[..], unit.answering().unwrap());
             if epoch.is_some() && !quorum.is_fixed {
@@ -186,6 +201,7 @@ impl World {
             let from = if cursor.checked.0 == *pid { cursor.checked.1 } else { 0 };
             let is_final = unit.is_master()
                 && unit.store.rewind.is_none()
+                && !has_rival
                 && !self.elections.get(group).is_some_and(|it| epoch.is_some() && it.fork.is_some());
             let skipped = log.iter().skip(from).find(|number| is_final && messages[**number].is_owed()).copied();
             cursor.checked = (*pid, if is_final { log.len() } else { from });

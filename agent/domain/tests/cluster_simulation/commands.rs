@@ -9,14 +9,14 @@ use crate::{
 use rocketmq_agent_domain::{
     admission::Grounds,
     cluster_file::release::NamedRelease,
-    health::drained::late,
+    health::{drained::late, service::Service},
     operations::{
         balance::balance,
         conversion::Shift,
         membership::Operation,
         precedence,
         step::{Edit, elected_master},
-        upgrade,
+        tails, upgrade,
         waiver::lost_by_start,
     },
     placement::{BrokerSeat, drained::Drained, timeline::Heirs},
@@ -105,6 +105,12 @@ impl World {
         };
         if !is_accepted {
             self.note(at, "refused");
+        } else if let Command::RemoveGroup { group, .. } = command {
+            // The preview announces this outage.
+            self.clients.expects_no_failure &= !Service::of(&terminal.report).depends_on(group.as_str());
+        } else if let Command::RemoveHost(host) = command {
+            self.hosts[index(host)].has_named_tail |=
+                tails::on(host, terminal.placement(), &terminal.report).next().is_some();
         }
         is_accepted
     }
@@ -190,6 +196,7 @@ impl World {
             Command::Replace { host, by } => self.replace(terminal, host, by),
             Command::Recommission(group) => match terminal.running(&format!("remove-group-{group}")) {
                 Some(intent) => abort(document, intent),
+                None if terminal.running(&format!("start-{group}")).is_some() => None,
                 None => self.direct(terminal, Operation::Recommission { group: group.clone() }, None),
             },
             Command::Apply { confirm_within } => {

@@ -19,6 +19,7 @@ use rocketmq_agent_domain::{
         report::{HostReport, InstanceReport},
         sync_policy,
     },
+    resend::finding::RESENDING,
     rocketmq::online::FENCED,
     rollout,
     runtime::{self, Action, Fencing, Memory},
@@ -64,6 +65,7 @@ impl World {
                 match role {
                     Some(Role::Master) => {
                         self.watch_master(at, instance);
+                        self.resend(at, instance);
                         self.rewind(at, name);
                     }
                     Some(Role::Slave) => {
@@ -77,6 +79,7 @@ impl World {
                 self.converge_master(at, instance, facts, &mut gate);
                 self.rewind(at, name);
                 self.compare_running(at, instance);
+                self.resend(at, instance);
                 let (now, store) = (self.now, &mut self.unit_mut(at, name).store);
                 store.reached = store.reached.max(gate.sure_end(now, store.end()));
             }
@@ -107,14 +110,18 @@ impl World {
                     instance.broker.as_ref().and_then(|it| it.timeline.as_ref()).map(|_| unit.store.timeline())
             }
         }
+        let open = instance.launch.partners.iter().filter_map(|host| unit.store.branches.warning(host));
+        report.warnings.extend(open.filter(|_| unit.process.is_some()));
+        report.warnings.extend(unit.store.resend.first().map(|_| RESENDING.with(&[("file", &"tail"), ("sent", &0)])));
         let is_old = |it: &crate::broker::Process| !it.is_stopping && it.fingerprint != instance.launch.fingerprint;
         report.restart_pending = unit.process.as_ref().is_some_and(is_old);
         report.rollout = host.agent.turns.get(name).cloned();
         rollout::excuse_pending_restart(&mut report);
         health::drained::judge(host.drained(), instance, facts, (clock, |_| String::new()), &mut report);
         if report.role == Role::Slave {
+            let has_all = self.hosts[at].agent.master_ends.is_reached(&report);
             let (now, unit) = (self.now, self.unit_mut(at, name.as_str()));
-            if report.is_ready() {
+            if has_all {
                 unit.store.in_sync_at = Some(clock);
             } else if let Some(cause) = report.reasons.iter().find(|cause| SLAVE_AHEAD.is(cause)) {
                 unit.store.lacks = Some(cause.clone());
@@ -241,7 +248,8 @@ impl World {
 
     /// Sends the messages of a lost branch to the master.
     fn resend(&mut self, at: usize, instance: &Instance) {
-        let (name, master) = (instance.launch.instance.as_str(), index(&instance.launch.partners[0]));
+        let name = instance.launch.instance.as_str();
+        let master = if self.hosts[at].units[name].is_master() { at } else { index(&instance.launch.partners[0]) };
         while let Some(number) = self.hosts[at].units[name].store.resend.last().copied()
             && self.reaches(at, master)
             && self.put(master, name, number).is_ok()

@@ -164,8 +164,9 @@ impl World {
         let unit = self.hosts[at].units.get_mut(group).unwrap();
         let (process, expected) = (unit.process.as_mut().unwrap(), instance.broker.as_ref().unwrap());
         let is_due = expected.needs_quorum() && expected.others().iter().all(|it| !it.is_drained);
-        process.quorum.looks = if is_due { process.quorum.looks + u32::from(has_leader) } else { 0 };
         let election = self.elections.get_mut(group).filter(|it| Some(it.epoch) == process.epoch);
+        let could_fix = has_leader && election.is_some();
+        process.quorum.looks = if is_due { process.quorum.looks + u32::from(could_fix) } else { 0 };
         if let Some(fork) = election.and_then(|it| it.fork.take()) {
             order_rewind(&mut unit.store, fork, clock);
         }

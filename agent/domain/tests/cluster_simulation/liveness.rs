@@ -8,7 +8,7 @@ use crate::{
 use rocketmq_agent_domain::{
     cluster_file::choices::Restart,
     explain::{self, Point},
-    health::report::InstanceReport,
+    health::{finding::HOST_LOST, report::InstanceReport},
     operations::precedence,
     register::document::intent::Aim,
     topology::Mode,
@@ -51,6 +51,15 @@ fn remedy(point: &Point) -> Option<(Option<HostName>, Command)> {
     point.next.iter().any(|advice| advice.contains(words)).then_some((host, command))
 }
 
+/// Returns the promotions that the advice for a lost host spells out.
+fn promotions(point: &Point) -> impl Iterator<Item = (Option<HostName>, Command)> {
+    point.next.iter().filter(|_| HOST_LOST.is(&point.cause)).filter_map(|advice| {
+        let mut words = advice.split_once("`rocketmq-agent group promote ")?.1.split('`').next()?.split(' ');
+        let group = words.next()?.parse().ok()?;
+        Some((None, Command::Promote { group, accept_stale: words.any(|flag| flag == "--accept-stale") }))
+    })
+}
+
 impl World {
     fn explain(&mut self) -> Vec<Point> {
         let found = self.members().into_iter().find_map(|at| Some((at, self.hosts[at].report.clone()?)));
@@ -59,7 +68,8 @@ impl World {
 
     fn remedies(&mut self) -> Vec<(usize, Command)> {
         let (mut all, own) = (Vec::new(), self.members().into_iter().find(|at| self.hosts[*at].has_agent));
-        for (host, command) in self.explain().iter().filter_map(remedy) {
+        let points = self.explain();
+        for (host, command) in points.iter().filter_map(remedy).chain(points.iter().flat_map(promotions)) {
             let found = (host.as_ref().map(index).or(own).unwrap(), command);
             all.extend((!all.contains(&found)).then_some(found));
         }
@@ -125,7 +135,8 @@ impl World {
     /// no operation, and not repeat an undrain that the host has noted.
     fn is_due(&self, at: usize, command: &Command) -> bool {
         let is_free = precedence::obstacle(self.document()).is_none();
-        let removes_host = self.document().intents().any(|it| matches!(it.aim, Aim::RemoveHost { .. }));
+        let removes_host =
+            self.document().intents().any(|it| matches!(it.aim, Aim::RemoveHost { .. } | Aim::Replace { .. }));
         match command {
             Command::Undrain(_) => !removes_host && self.hosts[at].undrained.is_none(),
             Command::Recommission(_) | Command::Convert(_) => self.document().intents().next().is_none(),

@@ -27,6 +27,10 @@ const DEFAULT_SEEDS: u64 = 120;
 /// From so many seeds on, the run uses all cores.
 const LONG_RUN: u64 = 5_000;
 
+/// Seeds with sequences that the first ones lack. After a change of the schedules, `make mutants` shows which are lost.
+const RARE: &[u64] =
+    &[278, 771, 981, 1067, 1218, 1751, 3060, 4679, 10931, 11220, 16698, 19302, 20136, 23663, 25230, 29399, 29723];
+
 /// What must have happened over the seeds. A run without it proves nothing.
 const EXPECTED: &[&str] = &[
     "two hosts",
@@ -115,6 +119,12 @@ fn add(sum: &mut Tally, more: Tally) {
 #[test]
 fn operations_and_faults_lose_no_message_and_leave_no_dead_end() {
     check((schedule::cluster, schedule::play), 1, EXPECTED);
+}
+
+#[test]
+fn rare_sequences_break_no_rule() {
+    let seeds = number("SEED").map_or(RARE.to_vec(), |seed| vec![seed]);
+    assert_eq!(play((schedule::cluster, schedule::play), seeds.into_iter()).1, Vec::<u64>::new());
 }
 
 #[test]

@@ -8,9 +8,11 @@ use crate::{
 use rocketmq_agent_domain::{
     desired::{ExpectedBroker, Instance, Partner, send_fence},
     health::{
+        access::Access,
         facts::{BrokerFacts, HaConnection, PairFacts, PartnerFacts, Runtime, ServiceFacts},
         permission::READ_ONLY,
         quiescence::PUTS,
+        sighting::{Presence, Sighted, Sighting},
     },
     language::Text,
     observed::{ended::finding::HELD_BY_HAND, process::ProcessState},
@@ -18,7 +20,7 @@ use rocketmq_agent_domain::{
         flush::{self, Flush},
         online::{FENCED, IN_SYNC_REPLICAS, PERMISSION},
     },
-    vocabulary::{Fact, InstanceName, Role, Timestamp},
+    vocabulary::{Fact, HostName, InstanceName, Line, Role, Timestamp},
 };
 use std::{
     collections::{BTreeMap, BTreeSet},
@@ -98,6 +100,28 @@ impl World {
             unreached: Vec::new(),
             lost_address: None,
         })))
+    }
+
+    /// Returns what the agent on `at` sees of a host whose agent is silent, as `peers/lookout.rs` does.
+    pub fn sighting(&self, at: usize, host: &HostName) -> Sighting {
+        let placement = self.hosts[at].applied.document().placement();
+        let answers = |name: &str| self.ask(at, index(host), name).is_some();
+        let presence = match self.reaches(at, index(host)) {
+            true if self.hosts[index(host)].units.keys().any(|name| answers(name)) => Presence::Runs,
+            true => Presence::Idle,
+            false => Presence::Silent,
+        };
+        let instances = placement.brokers_on(host).map(|seat| Sighted {
+            instance: seat.instance(),
+            role: seat.role(),
+            address: Line::default(),
+            answers: answers(seat.group.as_str()),
+            refuses: false,
+            access: Access::default(),
+            timeline: (seat.role() == Role::Master).then(|| placement.timeline(&seat.group)),
+        });
+        let is_drained = placement.drained.contains_key(host);
+        Sighting { presence, since: self.clock(at), is_drained, instances: instances.collect() }
     }
 
     fn registered(&self, at: usize, namesrv: SocketAddr, group: &str) -> Option<BTreeMap<u64, String>> {

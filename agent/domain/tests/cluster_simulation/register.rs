@@ -199,9 +199,10 @@ impl World {
 
     /// Reverts a change that nobody confirmed, as `operations/trial.rs` does.
     pub fn watch_trial(&mut self, at: usize) {
-        let (held, name) = (self.hosts[at].held.clone(), &self.hosts[at].name);
-        let document = held.document();
-        let Some(trial) = document.trial().filter(|trial| trial.until <= self.clock(at)) else { return };
+        let (held, clock) = (self.hosts[at].held.clone(), self.clock(at));
+        let rest = self.hosts[at].agent.countdown.rest(held.document(), std::time::Duration::ZERO, clock, self.now);
+        let (document, name) = (held.document(), &self.hosts[at].name);
+        let Some(trial) = document.trial().filter(|_| rest.is_some_and(|it| it.is_zero())) else { return };
         let is_due = document.upgrade().is_none() && document.config_hosts().contains(name);
         if !is_due || document != self.document() || !self.has_majority(at, &BTreeSet::new()) {
             return;
@@ -230,6 +231,13 @@ impl World {
         }
         if let Some(Intent { aim, outcome: Some(outcome), .. }) = next.ended() {
             self.count(&format!("{} {}", kind(aim), if *outcome == Outcome::Done { "done" } else { "ended" }));
+            if let (Aim::RemoveHost { host, .. }, Outcome::Done) = (aim, outcome)
+                && self.hosts[index(host)].has_named_tail
+                && !self.hears(at, index(host))
+            {
+                self.waive_host(index(host));
+                self.hosts[index(host)].is_given_up = true;
+            }
         }
         let (old, new) = (before.document().placement(), next.placement());
         if old.drained.keys().any(|host| !new.drained.contains_key(host)) {

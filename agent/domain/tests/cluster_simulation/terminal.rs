@@ -2,7 +2,7 @@
 
 use crate::register::Goal;
 use rocketmq_agent_domain::{
-    health::{cluster::ClusterReport, report::InstanceReport},
+    health::{cluster::ClusterReport, drained::can_stand_in, report::InstanceReport},
     operations::{
         membership::{Operation, promotions},
         precedence,
@@ -71,7 +71,7 @@ impl Terminal {
     /// Refuses a drain that would need `--accept-outage`.
     pub fn can_spare(&self, host: &HostName) -> Option<()> {
         let drained = &self.placement().drained;
-        let serves = |it: &InstanceReport| it.is_ready() || !drained.is_empty() && it.sync_lowered == Some(true);
+        let serves = |it: &InstanceReport| can_stand_in(self.placement(), it);
         let mut others =
             self.report.hosts.iter().filter(|view| view.host != *host && !drained.contains_key(&view.host));
         let stays = |group: &BrokerName| !self.placement().retiring.contains_key(group);

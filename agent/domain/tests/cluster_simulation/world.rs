@@ -35,8 +35,10 @@ pub struct Host {
     pub has_agent: bool,
     /// It reaches no other host. Clients still reach it.
     pub is_cut_off: bool,
-    /// A person has replaced it as lost.
+    /// A person has replaced or removed it as lost.
     pub is_given_up: bool,
+    /// The preview of its removal has warned of messages that only it has.
+    pub has_named_tail: bool,
     /// When it last lost its power or its network.
     pub lost_at: Duration,
     pub boots: u32,
@@ -65,6 +67,7 @@ impl Host {
             has_agent: false,
             is_cut_off: false,
             is_given_up: false,
+            has_named_tail: false,
             lost_at: Duration::ZERO,
             boots: 0,
             skew: 0,

@@ -17,7 +17,7 @@ use anyhow::bail;
 use rocketmq_agent_domain::{
     cluster_file::choices::SyncPolicy,
     health::{
-        drained::late,
+        drained::{can_stand_in, late},
         fence::Fence,
         report::{HostView, InstanceReport},
     },
@@ -186,8 +186,7 @@ impl Committed {
     async fn others_are_ready(&self, host: &HostName) -> anyhow::Result<bool> {
         let report = self.report().await?;
         let drained = &self.held.document().placement().drained;
-        // A master that goes on without the slave of a drained host is not ready, but it serves.
-        let serves = |it: &InstanceReport| it.is_ready() || !drained.is_empty() && it.sync_lowered == Some(true);
+        let serves = |it: &InstanceReport| can_stand_in(self.document().placement(), it);
         let is_ready = |view: &&HostView| {
             let report = view.report.as_ref().filter(|_| view.unknown_since.is_none());
             report.is_some_and(|it| it.blocked.is_empty() && it.instances.iter().all(serves))

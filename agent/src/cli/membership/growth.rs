@@ -14,13 +14,14 @@ use crate::{
 use anyhow::{Context, bail};
 use rocketmq_agent_domain::{
     cluster_file::{choices::SyncPolicy, with_groups, with_host, with_topics_from, without_host},
-    health::fence::Fence,
+    health::{fence::Fence, service::Service},
     language::Text,
     operations::{
         conversion::with_broker_host,
         membership::{Operation, OperationError},
         precedence,
         step::{Amendment, Edit},
+        tails,
     },
     placement::{PlacementError, drained::Drained},
     register::{document::intent::Aim, protocol::Protocol},
@@ -133,6 +134,10 @@ impl Committed {
             // Too few hosts may be left for the controllers, or for the members of a group.
             self.edited(text)?;
         }
+        let report = self.report().await?;
+        for line in tails::on(&host, &placement, &report).map(|group| tails::warning(&host, group)) {
+            say(text!("warning: {line}", "警告：{line}"))?;
+        }
         say(text!(
             "{host} leaves the cluster file when its clients have left; other hosts then copy the messages of its groups",
             "客户端离开之后，{host} 会离开集群文件；其他主机随后复制它的组的消息"
@@ -147,9 +152,18 @@ impl Committed {
             return Ok(code);
         }
         let stays = text!("{group} stays, and accepts messages again", "{group} 保留下来，重新接收消息");
+        let start = Aim::Start(Some(group.clone())).name();
         match self.running(&format!("remove-group-{group}")) {
             Some(intent) => self.amend(precedence::ending(self.document(), &intent, &stays)).await?,
+            None if self.running(&start).is_some() => {}
             None => self.commit(operation, None, &how.message).await?,
+        }
+        if let Some(intent) = self.running(&start) {
+            say(text!(
+                "{group} stays, and accepts messages when its brokers have started",
+                "{group} 保留下来，它的 broker 启动后重新接收消息"
+            ))?;
+            return self.until_ended(intent).await;
         }
         say(stays)?;
         Ok(exit_code::code(exit_code::OK))
@@ -183,6 +197,12 @@ impl Committed {
             "{group}: clients send to the other groups, and its brokers stop when its messages are consumed",
             "{group}：客户端发送到其他组，全部读完后它的 broker 停止"
         ))?;
+        if self.report().await.is_ok_and(|report| Service::of(&report).depends_on(group.as_str())) {
+            say(text!(
+                "warning: no other group takes sends now, so sends fail until one does",
+                "警告：现在没有其他组接收消息，在有组接收之前，发送都会失败"
+            ))?;
+        }
         self.submit(aim, Edit::Operation(retire), &how).await
     }
 }

@@ -80,10 +80,17 @@ impl Committed {
         if let Some((first, _)) = aim.moves().first().filter(|it| !self.document().placement().is_elected(&it.0)) {
             self.can_take_over(aim.moves(), Waived::default()).await?;
             self.can_spare(first).await?;
-            say(text!(
-                "the agents move its clients to the other groups, and restart both members in their new roles; no message is lost",
-                "agent 会先让客户端改用其他组，再以新的角色重启两个成员；不会丢失消息"
-            ))?;
+            let only = self.document().placement().only_serving_group();
+            say(match aim.moves().iter().find(|(group, _)| Some(group) == only) {
+                Some((group, _)) => text!(
+                    "warning: only {group} takes sends, so all sends fail while both members restart in their new roles; no message is lost",
+                    "警告：只有 {group} 接收消息，所以两个成员以新的角色重启期间，所有发送都会失败；不会丢失消息"
+                ),
+                None => text!(
+                    "the agents move its clients to the other groups, and restart both members in their new roles; no message is lost",
+                    "agent 会先让客户端改用其他组，再以新的角色重启两个成员；不会丢失消息"
+                ),
+            })?;
         }
         self.submit(aim, Edit::Nothing, &how).await
     }

@@ -44,6 +44,12 @@ pub struct Extent {
     /// Of a master: when it was promoted.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub promoted_at: Option<Timestamp>,
+    /// Of a master: the fork and the time of a rewind that its broker has not taken. Its successor inherits that.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub rewind: Option<(u64, Timestamp)>,
+    /// Its store is not closed.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub is_open: bool,
 }
 
 fn first() -> u64 {
@@ -65,6 +71,8 @@ impl Default for Extent {
             newest,
             forks: Vec::new(),
             promoted_at: None,
+            rewind: None,
+            is_open: false,
         }
     }
 }

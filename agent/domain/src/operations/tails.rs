@@ -1,0 +1,39 @@
+//! Finds the slaves that may have acknowledged messages of a lost branch. Only their own agent sets those aside and sends
+//! them again, and only while the slave belongs to its group.
+
+use crate::{
+    admission::finding::OWN_TIMELINE,
+    health::cluster::ClusterReport,
+    language::Text,
+    placement::{BrokerSeat, Placement},
+    resend::finding::RESENDING,
+    vocabulary::{BrokerName, Cause, HostName},
+};
+
+/// Returns the groups whose slave on a host may have messages that their master lacks.
+pub fn on<'p>(
+    host: &'p HostName,
+    placement: &'p Placement,
+    report: &'p ClusterReport,
+) -> impl Iterator<Item = &'p BrokerName> {
+    placement.brokers_on(host).filter(|seat| has(seat, placement, report)).map(|seat| &seat.group)
+}
+
+/// Returns whether the broker in a seat is such a slave.
+pub fn has(BrokerSeat { group, host, .. }: &BrokerSeat, placement: &Placement, report: &ClusterReport) -> bool {
+    let Some(master) = placement.master(group).filter(|master| *master != host) else { return false };
+    let [master, slave] = [master, host].map(|host| report.instance(group.as_str(), host));
+    let promotion = placement.timelines.get(group).filter(|it| it.lost.as_ref() == Some(host) || it.overrules());
+    let is_open = |it: &Cause| OWN_TIMELINE.is(it) && it.values.get("host").is_some_and(|it| it == host.as_str());
+    promotion.is_some_and(|it| slave.and_then(|slave| slave.timeline) < Some(it.number))
+        || master.is_some_and(|it| it.warnings.iter().any(is_open))
+        || slave.is_some_and(|it| it.warnings.iter().any(|cause| RESENDING.is(cause)))
+}
+
+/// Tells a person what it costs to take such a slave out of its group.
+pub fn warning(host: &HostName, group: &BrokerName) -> Text {
+    text!(
+        "{host} may have messages of {group} that its master lacks. If {host} leaves before that slave is in sync, they stay in its store and no consumer gets them",
+        "{host} 上可能有 {group} 的主节点所没有的消息。如果 {host} 在那个从节点同步之前离开，这些消息会留在它的存储里，消费者收不到"
+    )
+}
