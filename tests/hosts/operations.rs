@@ -11,7 +11,7 @@ use crate::{
     vm::{self, Vm},
     workload::Workload,
 };
-use rocketmq_agent_domain::{rocketmq::online::PERMISSION, vocabulary::Role};
+use rocketmq_agent_domain::{health::fence::Fence, rocketmq::online::PERMISSION, vocabulary::Role};
 
 const GROUP: &str = "broker-b";
 
@@ -240,6 +240,22 @@ pub fn a_removal_waits_for_consumers_and_can_be_taken_back(lab: &mut Lab) {
     until(LONG, "the operation has ended", || !runs(lab, "remove-group-broker-c"));
 }
 
+pub fn a_group_whose_brokers_are_stopping_gets_its_senders_back_when_it_is_ready(lab: &mut Lab) {
+    let (vm, slave) = (lab.host("vm2"), lab.pid("vm2", "broker-c"));
+    // The removal cannot end while the slave is frozen.
+    let is_stopping = || lab.instance("vm1", "broker-c").is_ok_and(|it| !it.answers);
+    interrupt(lab, "vm2", "group remove broker-c --leave-unread", is_stopping);
+    vm.signal(slave, "STOP");
+    interrupt(lab, "vm2", "group recommission broker-c", || runs(lab, "start-broker-c"));
+    assert!(lab.instance("vm1", "broker-c").unwrap().fences.contains(&Fence::Retiring));
+    vm.signal(slave, "CONT");
+    ok(vm, "group recommission broker-c --yes");
+    until(LONG, "the master accepts messages", || {
+        key_of(lab, "vm1", "broker-c", PERMISSION).is_some_and(|it| it == "6")
+    });
+    lab.until_ready();
+}
+
 pub fn a_removal_outlives_its_command_other_commits_and_a_lost_host(lab: &mut Lab) {
     interrupt(lab, "vm2", "group remove broker-c --leave-unread", || runs(lab, "remove-group-broker-c"));
     ["pause -m look", "resume"].iter().for_each(|words| drop(ok(&lab.vms[0], words)));
@@ -250,6 +266,8 @@ pub fn a_removal_outlives_its_command_other_commits_and_a_lost_host(lab: &mut La
     until_done(lab, "remove-group-broker-c");
     lab.until_ready();
     assert!(lab.vms.iter().all(|vm| vm.property("rocketmq-broker-c", "MainPID") == "0"));
+    // The slave may not have run since its power loss, so its store may be open.
+    lab.vm("vm2").ok(&["rm", "-rf", "/var/lib/rocketmq/broker-c/store"]);
 }
 
 pub fn a_stop_and_a_start_of_the_cluster_outlive_their_commands(lab: &mut Lab) {
@@ -274,6 +292,20 @@ pub fn a_stop_does_not_go_on_after_a_host_has_booted(lab: &mut Lab) {
 }
 
 /// Three hosts with a master each.
+pub fn the_removal_of_a_lost_masters_host_warns_of_its_messages_until_it_has_rejoined(lab: &mut Lab) {
+    const WARNING: &str = "vm3 may have messages of broker-c";
+    lab.vm("vm3").power_off();
+    lab.promote("vm1", "broker-c");
+    let preview = said(&lab.vms[0], "host remove vm3 --dry-run");
+    assert!(preview.contains(WARNING), "{preview}");
+    lab.vm("vm3").boot();
+    lab.until_ready();
+    let preview = said(&lab.vms[0], "host remove vm3 --dry-run");
+    assert!(preview.contains("vm3 leaves") && !preview.contains(WARNING), "{preview}");
+    ok(&lab.vms[0], "group switchover broker-c --yes");
+    lab.until_ready();
+}
+
 pub fn the_removal_of_a_host_outlives_its_command_and_a_lost_host(lab: &mut Lab) {
     let fenced = || lab.instance("vm3", "broker-c").is_ok_and(|it| !it.fences.is_empty());
     interrupt(lab, "vm2", "host remove vm3", fenced);
@@ -293,10 +325,27 @@ pub fn the_replacement_of_a_running_host_outlives_its_command_and_both_agents(la
     interrupt(lab, "vm1", "host replace vm2 vm3 --address 10.77.0.3", is_promoted);
     lab.vms.iter().for_each(|vm| drop(vm.ok(&["systemctl", "kill", "--signal=KILL", "rocketmq-agent"])));
     until_done(lab, "replace-vm2");
+    assert_eq!(key_of(lab, "vm1", "broker-a", "flushDiskType").as_deref(), Some("SYNC_FLUSH"));
+    until(LONG, "its NameServer stops", || lab.host("vm2").property("rocketmq-namesrv", "MainPID") == "0");
     lab.lose("vm2");
     bring_up_vm3(lab);
     assert_eq!(lab.master_of(GROUP), "vm1");
     clients.until_acknowledged_by(GROUP, 200);
+    clients.all_is_delivered(lab);
+}
+
+pub fn a_promoted_slave_stops_waiting_for_an_old_master_whose_host_is_replaced(lab: &mut Lab) {
+    let mut clients = Workload::start(lab, "heir");
+    until_it_has_the_topic(lab, "vm1", GROUP);
+    let is_promoted = || lab.instance("vm1", GROUP).is_ok_and(|it| it.role == Role::Master);
+    interrupt(lab, "vm1", "group promote broker-b", is_promoted);
+    lab.vm("vm2").power_off();
+    lab.lose("vm2");
+    lab.until_reason("vm1", GROUP, "waits-for-old-master");
+    ok(&lab.vms[0], "host replace vm2 vm3 --address 10.77.0.3 --yes --accept-loss");
+    clients.until_acknowledged_by(GROUP, 200);
+    lab.vm("vm2").boot();
+    bring_up_vm3(lab);
     clients.all_is_delivered(lab);
 }
 

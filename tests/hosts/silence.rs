@@ -5,7 +5,7 @@ use crate::{
     lab::Lab,
     members::{PATIENCE, never, runs_as_master},
     power::{lose_power_and_tail, until_back},
-    real::{LONG, poll},
+    real::{LONG, poll, until},
     vm,
     workload::{Workload, set_aside},
 };
@@ -39,6 +39,20 @@ pub fn a_tail_that_only_the_slave_kept_is_delivered_again_without_a_command(lab:
     lab.vm("vm2").boot();
     all_is_well(lab, clients);
     assert_ne!(set_aside(lab), before, "the slave kept no file with its tail");
+}
+
+/// The agent has not seen the first messages, so nothing on vm1 knows that the log ever had one.
+pub fn first_messages_that_only_the_slave_kept_are_delivered_again_without_a_command(lab: &mut Lab) {
+    lab.vm("vm1").ok(&["systemctl", "stop", "rocketmq-agent"]);
+    let mut clients = Workload::start(lab, "first");
+    lab.vm("vm1").power_off();
+    Log::new(lab, "vm1", GROUP).cut(0);
+    lab.vm("vm2").shut_down();
+    lab.vm("vm1").boot();
+    until(LONG, "the master starts", || runs_as_master(lab, "vm1", GROUP));
+    clients.until_acknowledged_by(GROUP, 500);
+    lab.vm("vm2").boot();
+    all_is_well(lab, clients);
 }
 
 pub fn a_strict_master_waits_for_the_tail_that_only_its_slave_kept(lab: &mut Lab) {
@@ -84,6 +98,16 @@ pub fn a_master_that_knows_it_lacks_messages_still_waits_after_a_reboot(lab: &mu
     never(PATIENCE, "the master started without its tail", || runs_as_master(lab, "vm1", GROUP));
     lab.vm("vm2").boot();
     all_is_well(lab, clients);
+}
+
+pub fn a_slave_that_has_lost_its_power_is_stale_while_it_waits_for_the_other_host(lab: &mut Lab) {
+    until(LONG, "the slave is in sync", || lab.instance("vm2", GROUP).is_ok_and(|it| it.in_sync_at.is_some()));
+    lab.vm("vm2").ok(&["sync"]);
+    ["vm2", "vm1"].iter().for_each(|host| lab.vm(host).power_off());
+    lab.vm("vm2").boot();
+    lab.until_reason("vm2", GROUP, "waits-for-config-host");
+    assert_eq!(lab.instance("vm2", GROUP).unwrap().in_sync_at, None);
+    until_back(lab, &["vm1"]);
 }
 
 /// The other host is off, so the permit cannot come before the master has asked it for a minute.

@@ -38,8 +38,18 @@ pub fn of_power() -> Vec<Suite<Lab>> {
             Lab::of_the_readme("5.5.0", "2m-2s-async"),
             alone::a_consumer_that_read_a_lost_tail_skips_no_new_message,
         ),
+        suite!(
+            "ahead-heir",
+            Lab::of_the_readme("5.5.0", "2m-2s-async"),
+            alone::a_slave_that_is_promoted_before_the_rewind_moves_the_consumer_back
+        ),
         suite!("killed", readme(), stores::what_a_killed_broker_left_in_the_page_cache_survives_a_later_power_loss),
         suite!("fork", readme(), silence::a_tail_that_only_the_slave_kept_is_delivered_again_without_a_command),
+        suite!(
+            "first",
+            readme(),
+            silence::first_messages_that_only_the_slave_kept_are_delivered_again_without_a_command
+        ),
         suite!("strict", readme().strict(), silence::a_strict_master_waits_for_the_tail_that_only_its_slave_kept),
         suite!(
             "silent-agent",
@@ -47,6 +57,7 @@ pub fn of_power() -> Vec<Suite<Lab>> {
             silence::a_master_takes_its_tail_from_a_slave_whose_agent_is_stopped,
             one_master::a_master_whose_agent_is_stopped_is_not_replaced_by_a_promotion,
         ),
+        suite!("stale", readme(), silence::a_slave_that_has_lost_its_power_is_stale_while_it_waits_for_the_other_host),
         suite!("lacks", readme(), silence::a_master_that_knows_it_lacks_messages_still_waits_after_a_reboot),
         suite!(
             "boots",
@@ -132,6 +143,7 @@ pub fn of_operations() -> Vec<Suite<Lab>> {
             readme(),
             operations::the_replacement_of_a_running_host_survives_the_loss_of_that_host
         ),
+        suite!("heir", readme(), operations::a_promoted_slave_stops_waiting_for_an_old_master_whose_host_is_replaced),
         suite!("add-host", readme(), operations::an_added_host_serves_although_its_join_is_killed_and_a_host_is_lost),
         suite!("upgrade", readme(), operations::an_upgrade_ends_without_its_command),
         suite!("upgrade-lost", readme(), operations::a_promotion_interrupts_an_upgrade_which_can_be_typed_again),
@@ -140,6 +152,7 @@ pub fn of_operations() -> Vec<Suite<Lab>> {
             readme(),
             operations::an_added_group_gets_its_topics_although_a_host_is_lost_meanwhile,
             operations::a_removal_waits_for_consumers_and_can_be_taken_back,
+            operations::a_group_whose_brokers_are_stopping_gets_its_senders_back_when_it_is_ready,
             operations::a_removal_outlives_its_command_other_commits_and_a_lost_host,
         ),
         suite!(
@@ -153,6 +166,7 @@ pub fn of_operations() -> Vec<Suite<Lab>> {
             lab: || Lab::new("bookworm", "5.5.0", "2m-2s-sync", &["vm1", "vm2", "vm3"]),
             claims: claims![Lab:
                 majority::three_hosts_with_brokers_come_up_in_sync,
+                operations::the_removal_of_a_lost_masters_host_warns_of_its_messages_until_it_has_rejoined,
                 operations::the_removal_of_a_host_outlives_its_command_and_a_lost_host,
                 bring_up::stopping_the_hosts_leaves_no_abort_file,
             ],
