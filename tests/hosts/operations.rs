@@ -334,6 +334,24 @@ pub fn the_replacement_of_a_running_host_outlives_its_command_and_both_agents(la
     clients.all_is_delivered(lab);
 }
 
+/// Nobody has typed `host rebuild`, so the host is still a master's and a config host.
+pub fn explain_leads_a_host_without_store_and_vote_back(lab: &mut Lab) {
+    let mut clients = Workload::start(lab, "wiped");
+    until_it_has_the_topic(lab, "vm1", GROUP);
+    clients.tell("pause");
+    let vm2 = lab.vm("vm2");
+    vm2.ok(&["systemctl", "stop", "rocketmq-agent", "rocketmq-broker-b"]);
+    vm2.ok(&["sh", "-c", "rm -r /var/lib/rocketmq-agent/* /var/lib/rocketmq/broker-b/store/*"]);
+    vm2.reboot();
+    lab.until_reason("vm2", GROUP, "master-empty");
+    let refusal = said(&lab.vms[0], "group promote broker-b --yes");
+    assert!(refusal.contains("too few config hosts can vote"), "{refusal}");
+    follow_the_advice(&lab.vms[0], "apply --without vm2");
+    follow_the_advice(&lab.vms[1], "group promote broker-b");
+    all_is_well(lab, clients);
+    assert!(lab.report("vm2").unwrap().config.votes);
+}
+
 pub fn a_promoted_slave_stops_waiting_for_an_old_master_whose_host_is_replaced(lab: &mut Lab) {
     let mut clients = Workload::start(lab, "heir");
     until_it_has_the_topic(lab, "vm1", GROUP);

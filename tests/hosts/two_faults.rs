@@ -143,6 +143,7 @@ pub fn of_operations() -> Vec<Suite<Lab>> {
             readme(),
             operations::the_replacement_of_a_running_host_survives_the_loss_of_that_host
         ),
+        suite!("lost-vote", readme(), operations::explain_leads_a_host_without_store_and_vote_back),
         suite!("heir", readme(), operations::a_promoted_slave_stops_waiting_for_an_old_master_whose_host_is_replaced),
         suite!("add-host", readme(), operations::an_added_host_serves_although_its_join_is_killed_and_a_host_is_lost),
         suite!("upgrade", readme(), operations::an_upgrade_ends_without_its_command),

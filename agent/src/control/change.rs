@@ -162,6 +162,12 @@ pub fn in_words(ended: Ended, document: &Document) -> Applied {
         Ended::Decided(ChangeOutcome::Refused { newer, .. }) | Ended::NotBegun(NotProposed::Stale(newer)) => {
             Applied::Refused { why: overtaken(&newer) }
         }
+        Ended::Decided(ChangeOutcome::NoMajority { silent, .. }) if silent.is_empty() => Applied::Refused {
+            why: text!(
+                "too few config hosts can vote; `rocketmq-agent config status` says why. If one has lost its disk, run `rocketmq-agent apply --without HOST -m lost-vote` first",
+                "能投票的 config hosts 太少；`rocketmq-agent config status` 会说明原因。如果有主机丢失了磁盘，请先运行 `rocketmq-agent apply --without HOST -m lost-vote`"
+            ),
+        },
         Ended::Decided(ChangeOutcome::NoMajority { silent, pending, .. }) => {
             let others = pending.filter(|pending| pending.document().hash() != document.hash());
             let pending = others.map_or(Text::default(), |_| {

@@ -244,6 +244,7 @@ impl Synced {
             synced: true,
             voters: decided_here.map(|held| held.document().config_hosts().len() as u64),
             config_hosts: decided_here.map(|held| held.document().config_hosts().clone()).unwrap_or_default(),
+            lacks_vote: self.seen.standing == Standing::WithoutSeat,
             votes: self.seen.standing == Standing::Votes && self.seen.broken.is_none(),
             generation: held.map(|held| held.mark().generation),
             hash: held.map(|held| held.mark().hash.to_string().into()),

@@ -26,11 +26,26 @@ pub(super) fn step(report: &ClusterReport, group: &InstanceName, timeline: u64) 
     })
 }
 
+/// Returns the step that must come first, if hosts that have lost their votes leave no majority. The promotion gives
+/// them new votes.
+fn majority(report: &ClusterReport) -> Option<Text> {
+    let voters = &report.of_host(&report.seen_from)?.config.config_hosts;
+    let hosts = || voters.iter().filter_map(|host| report.of_host(host));
+    let flags: Vec<_> = hosts().filter(|it| it.config.lacks_vote).map(|it| format!("--without {}", it.host)).collect();
+    let voter = &hosts().find(|it| it.config.votes).filter(|_| flags.len() * 2 >= voters.len())?.host;
+    let flags = flags.join(" ");
+    Some(text!(
+        "run `rocketmq-agent apply {flags} -m lost-vote` on {voter}, because too few hosts can vote. Then promote the slave",
+        "因为能投票的主机太少，先在 {voter} 上运行 `rocketmq-agent apply {flags} -m lost-vote`，再提升从节点"
+    ))
+}
+
 /// Completes the advice for an empty master, whose own host does not know what the slave may lack.
 pub(super) fn complete(report: &ClusterReport, point: &mut Point) {
     let Some(group) = point.instance.as_ref().filter(|_| MASTER_EMPTY.is(&point.cause)) else { return };
     let timelines = report.instances().filter(|(_, it)| it.instance == *group).filter_map(|(_, it)| it.timeline);
     let Some(step) = step(report, group, timelines.max().unwrap_or(FIRST)) else { return };
+    let step = majority(report).unwrap_or(step);
     let fix = Line::from(text!(
         "restore its store. If the store is lost, {step}",
         "把它的存储放回去。如果存储已经丢失，{step}"

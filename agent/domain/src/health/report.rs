@@ -218,6 +218,9 @@ pub struct ConfigReport {
     pub config_hosts: BTreeSet<HostName>,
     /// This host is one of them, and votes now.
     pub votes: bool,
+    /// This host is one of them, and cannot vote before the next change, as after the loss of its disk.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub lacks_vote: bool,
     /// Which documents its agent can read. An agent before protocol 4 tells that by the next three fields only.
     pub protocol: Option<Protocol>,
     /// Its agent can read documents of groups that had promotions.
