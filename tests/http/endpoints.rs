@@ -227,6 +227,7 @@ async fn openapi_describes_exactly_the_fields_that_are_served() {
     report.instances[1].backlogs = report.instances[2].backlogs.clone();
     report.instances[1].resynced_at = Some(Timestamp(1));
     report.config.config_hosts.insert(report.host.clone());
+    report.config.lacks_vote = true;
     report.blocked = vec![Blocked { instance: None, cause: cause("id", "what", "fix") }];
     let waits = Some(cause("id", "what", "fix"));
     report.instances[1].rollout = Some(Turn { verb: Verb::Renew, phase: Phase::Waits, since: Timestamp(1), waits });
