@@ -39,7 +39,7 @@ use rocketmq_agent_domain::{
     admission::{Grounds, Pending, Permit},
     desired::{
         ExpectedBroker,
-        launch::{Launch, StoreFormat},
+        launch::{Launch, StoreFormat, StoreIdentity},
     },
     language::in_both,
     placement::timeline::FIRST,
@@ -87,7 +87,7 @@ struct Written {
 }
 
 fn abort_of(launch: &Launch) -> Option<PathBuf> {
-    launch.store.as_ref().filter(|it| it.format == StoreFormat::Epochs).map(|it| it.root.join("abort"))
+    launch.store.as_ref().filter(|it| it.format == StoreFormat::Epochs).map(StoreIdentity::abort)
 }
 
 impl Admission {
@@ -178,7 +178,10 @@ impl Admission {
     }
 
     fn record(&self, launch: &Launch, permit: Permit) -> Result<(), FileError> {
-        let (instance, commit_log) = (&launch.instance, self.log_of(launch));
+        let instance = &launch.instance;
+        // The store may have been emptied since it was compared.
+        let had_log = launch.store.as_ref().filter(|_| self.reached(instance).is_ok_and(|end| end > 0));
+        let commit_log = had_log.map(|store| store.commit_log.clone()).or_else(|| self.log_of(launch));
         let size =
             |log: &Path| unprivileged::run(self.account, || Files::open(log).ok()).ok()?.map(|it| it.file_size());
         let file_size = commit_log.as_deref().and_then(size);

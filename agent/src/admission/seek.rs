@@ -112,7 +112,27 @@ impl Admission {
             self.tell(name, tries, pending);
             return Ok(false);
         }
-        self.prepare(&inventory, (instance, store), missed, tries).await?;
+        let is_granted = self.conclude(&inventory, &seeker, missed, tries).await?;
+        *tries = Tries::default();
+        Ok(is_granted)
+    }
+
+    /// Gives the permit, after every other member was asked. Returns false if the store or the file has changed since.
+    async fn conclude(
+        &self,
+        inventory: &Inventory,
+        seeker: &Seeker<'_>,
+        missed: Option<&Timeline>,
+        tries: &Tries,
+    ) -> anyhow::Result<bool> {
+        let Seeker { instance, launch, .. } = *seeker;
+        let name = &launch.instance;
+        let own = if launch.role == Role::Master { Some(seeker.extent().await?) } else { None };
+        if own.as_ref().is_some_and(|own| own.end < tries.end) {
+            warn!(instance = %name, "{name}: its commit log has become shorter, and is compared again");
+            return Ok(false);
+        }
+        self.prepare(inventory, seeker, (own.as_ref(), missed), tries).await?;
         // Wait until the agent has written the configuration for the new role.
         while !seeker::is_rendered(instance)? {
             sleep(PAUSE).await;
@@ -125,39 +145,35 @@ impl Admission {
             info!(instance = %name, "{name}: may start ({grounds:?})");
             self.grant(launch, partner, grounds.clone())?;
         }
-        Ok(true)
+        Ok(self.permit(name).is_some())
     }
 
-    /// Records what follows from a start on this log, after every other member was asked.
+    /// Records what follows from a start. `own` is the log of a master.
     async fn prepare(
         &self,
         inventory: &Inventory,
-        (instance, store): (&Instance, &StoreIdentity),
-        missed: Option<&Timeline>,
+        seeker: &Seeker<'_>,
+        (own, missed): (Option<&Extent>, Option<&Timeline>),
         tries: &Tries,
     ) -> anyhow::Result<()> {
-        let (launch, is_master) = (&instance.launch, instance.launch.role == Role::Master);
+        let Seeker { instance, launch, store, .. } = *seeker;
         if missed.is_some() && launch.role != Role::Member {
             self.leave_elections(instance, store)?;
         }
-        let mut end = 0;
-        if let Some(partner) = launch.partners.first().filter(|_| is_master) {
+        if let Some(own) = own {
             if missed.is_some() {
                 self.take_tables(launch);
             }
-            let log = LocalLog::new(store.commit_log.clone(), self.account);
-            let seeker = Seeker { instance, launch, store, partner, log, timeline: tries.timeline };
-            let (own, client) = (seeker.extent().await?, channel::client(&inventory.desired));
-            self.note_fork(instance, (&own, seeker.is_unclean().await?), missed, tries, &client).await?;
-            end = own.end;
+            let client = channel::client(&inventory.desired);
+            self.note_fork(instance, (own, seeker.is_unclean().await?), missed, tries, &client).await?;
         } else if launch.role == Role::Slave {
             // An order from its time as master.
             rewind::note(launch).remove()?;
         }
         if let Some(missed) = missed {
-            mark::join(launch, store, missed.number, is_master.then(clock::now))?;
+            mark::join(launch, store, missed.number, own.map(|_| clock::now()))?;
         }
-        self.begins_at(&launch.instance, end)
+        self.begins_at(&launch.instance, own.map_or(0, |own| own.end))
     }
 
     /// Asks the members that an instance replicates with, one after the other. Returns what it waits for.
@@ -214,6 +230,7 @@ impl Admission {
 
     async fn ask(&self, seeker: &Seeker<'_>, channel: &Channel, tries: &mut Tries) -> anyhow::Result<Attempt> {
         let own = seeker.extent().await?;
+        tries.end = tries.end.max(own.end);
         let Some(log) = &channel.log else {
             let why = text!("the hosts share no secret", "这些主机没有共同的密钥");
             let cure = text!(

@@ -31,6 +31,8 @@ pub(super) struct Tries {
     pub repaired: Option<(u64, u64)>,
     /// The members that need not be asked again, by their hosts.
     pub granted: BTreeMap<HostName, Grounds>,
+    /// How far its own log reached when they were asked. Their answers do not hold for a shorter log.
+    pub end: u64,
     /// The timeline of the group in which they were asked.
     pub timeline: u64,
     /// The hosts share a secret or certificates, so their agents can compare logs.
@@ -85,7 +87,7 @@ impl Seeker<'_> {
 
     /// Returns whether its store was not closed cleanly.
     pub async fn is_unclean(&self) -> Result<bool, LogError> {
-        let abort = self.store.root.join("abort");
+        let abort = self.store.abort();
         self.log.with(move |_| Ok(abort.exists())).await
     }
 }

@@ -54,6 +54,8 @@ impl FromStr for Member {
 pub(super) struct AwaitPermit {
     #[arg(help = help!("The instance, such as broker-a", "实例，例如 broker-a"))]
     instance: InstanceName,
+    #[arg(long, help = help!("Fail at once if there is no permit", "没有许可时立即失败"))]
+    now: bool,
 }
 
 impl Admit {
@@ -94,6 +96,13 @@ fn working_settings(config: &Path, last_good: &LastGood) -> anyhow::Result<Setti
 impl AwaitPermit {
     pub(super) async fn run(self, settings: Settings) -> anyhow::Result<ExitCode> {
         let admission = Admission::of_host(&settings);
+        if self.now {
+            anyhow::ensure!(
+                admission.permit(&self.instance).is_some(),
+                "its permit has ended, so it is compared again"
+            );
+            return Ok(exit_code::code(exit_code::OK));
+        }
         let mut shown = Text::default();
         let (began, doubted) = (Instant::now(), admission.permit_under_review(&self.instance));
         while let permit = admission.permit(&self.instance).map(|permit| permit.at)

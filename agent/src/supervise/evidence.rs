@@ -36,7 +36,7 @@ pub(super) fn gather<'a>(
     let log = |(index, path): (usize, &std::path::PathBuf)| tail(path, marks.logs.get(index).copied().unwrap_or(0));
     let store = launch.store.as_ref();
     let logs = || launch.logs.iter().enumerate().map(log).collect::<Vec<_>>();
-    let abort = || store.is_some_and(|store| store.root.join("abort").exists());
+    let abort = || store.is_some_and(|store| store.abort().exists());
     let (logs, abort) = unprivileged::run(account, || (logs(), abort())).unwrap_or_default();
     let mut disks = vec![launch.directory.as_path()];
     disks.extend(store.iter().flat_map(|store| [store.root.as_path(), store.commit_log.as_path()]));

@@ -34,7 +34,7 @@ use axum::http::StatusCode;
 use bytes::Bytes;
 use rocketmq_agent_domain::{
     admission::rewind::Rewind,
-    desired::{Desired, ExpectedBroker, Instance},
+    desired::{Desired, ExpectedBroker, Instance, launch::StoreIdentity},
     language::Text,
     placement::timeline::FIRST,
     rocketmq::commit_log::{Extent, WINDOW, frame},
@@ -170,7 +170,7 @@ impl Logs {
                 && has_open_store(&member.launch, self.account).map_err(|error| failed(chain(&error)))?;
         let serving = if running { self.end_of_broker(&member).await } else { None };
         let _turn = self.turn.lock().await;
-        let abort = member.launch.store.as_ref().map(|store| store.root.join("abort"));
+        let abort = member.launch.store.as_ref().map(StoreIdentity::abort);
         let read = log.with(move |files| {
             let end = serving.map_or_else(|| files.end(), Ok)?;
             Ok((files.min(), end, files.file_size(), abort.is_some_and(|it| it.exists())))

@@ -43,6 +43,13 @@ pub struct StoreIdentity {
     pub broker: BrokerName,
 }
 
+impl StoreIdentity {
+    /// Returns the file that exists while the store is open, and after a crash.
+    pub fn abort(&self) -> PathBuf {
+        self.root.join("abort")
+    }
+}
+
 /// Where to ask an instance whether it serves.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Service {

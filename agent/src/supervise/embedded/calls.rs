@@ -77,6 +77,11 @@ impl Supervisor for Embedded {
                     let _ = tokio::task::spawn_blocking(move || recovery::prepare(&root, &log, owner)).await;
                 }
                 offsets::before_start(launch, self.shared.run_as, has_all).await;
+                // The store may have changed meanwhile.
+                if self.shared.gate.get().is_some_and(|gate| !gate.admits(launch)) {
+                    self.shared.tell();
+                    return Ok(Start::HeldBack { until: None });
+                }
                 self.spawn_process(launch, lock)
             }
             Preflight::Runs(process, arguments) => self.adopt_found(launch, process, arguments),

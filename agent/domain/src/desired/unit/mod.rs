@@ -129,10 +129,12 @@ pub fn render(launch: &Launch, options: &Options<'_>) -> Result<String, UnitErro
 
     text.section("Service");
     text.line("Type", "exec");
+    let last_check = admission.as_ref().filter(|_| launch.role != Role::Slave).map(|wait| format!("{wait} --now"));
     let steps = [
         ("Ends when there is a permit: no member starts on a commit log that lacks what the other one has.", admission),
         ("After a crash: repairs the timer wheel and shortens the recovery. It may fail.", recovery(launch, options)?),
         ("Consumer offsets that the slave has newer. Its failure is none of the instance's.", carry(launch, options)?),
+        ("The steps above take time, and the permit ends if the store is emptied or restored meanwhile.", last_check),
     ];
     for (why, command) in steps.into_iter().filter_map(|(why, command)| Some((why, command?))) {
         text.comment(why);
