@@ -14,7 +14,7 @@ use super::{
 use crate::{
     host::clock,
     store::{
-        commit_log::{Comparison, Pair, Side, compare},
+        commit_log::{Comparison, Pair, Side, compare, fork},
         elected, rewind,
     },
     sync::{PairError, RemoteLog},
@@ -42,6 +42,7 @@ impl Admission {
             return Ok(Attempt::Granted(Grounds::Promoted));
         }
         let own = seeker.extent().await?;
+        tries.end = tries.end.max(own.end);
         let waiting = if is_promoted { finding::WAITS_FOR_OLD_MASTER } else { finding::WAITS_FOR_NEW_MASTER };
         let waits = |why: Option<&dyn Display>| Ok(waits_for(&waiting, seeker, &own, why));
         let Some(log) = &channel.log else {
@@ -63,6 +64,10 @@ impl Admission {
             // The slave is already part of the timeline. This store was restored from a copy, or lost its note.
             true if has_joined => self.compare(seeker, log, own.clone(), &other, tries).await,
             true if other.running || other.newest < timeline.number => return waits(None),
+            // The old master began a branch, and was given up before this slave heard of it.
+            true if timeline.lost.is_some() && has_other_branch(seeker, log, &own, &other).await? => {
+                Ok(Attempt::Granted(Grounds::Promoted))
+            }
             true => self.compare(seeker, log, own.clone(), &other, tries).await,
             false if !has_joined => return waits(None),
             false => {
@@ -73,18 +78,8 @@ impl Admission {
         // In a conversion the master stays, and has delivered more than the other member knows.
         let stays = seeker.instance.launch.role == Role::Member || elected::has_epochs(&seeker.store.root);
         let takes_over = is_promoted && !has_joined && timeline.lost.is_none() && !stays;
-        if takes_over
-            && matches!(done, Ok(Attempt::Granted(_)))
-            && let Err(error) = self.continue_deliveries(seeker, log, &other).await
-        {
-            let name = &seeker.launch.instance;
-            tracing::warn!(instance = %name, "{name} may deliver the messages of the last minute again: {error:#}");
-        }
-        if takes_over
-            && matches!(done, Ok(Attempt::Granted(_)))
-            && let Some(order) = Rewind::of_heir(&other, seeker.extent().await?.end, clock::now())
-        {
-            rewind::order(seeker.launch, order)?;
+        if takes_over && matches!(done, Ok(Attempt::Granted(_))) {
+            self.continue_deliveries(seeker, log, &other).await?;
         }
         match done {
             Err(PairError::Other(error)) => waits(Some(&error.in_words())),
@@ -92,10 +87,17 @@ impl Admission {
         }
     }
 
-    /// Lets a promoted slave continue where the old master stopped, if it has that master's whole log.
+    /// Lets a promoted slave continue where the old master stopped, with the rewind that this master owed.
     async fn continue_deliveries(&self, seeker: &Seeker<'_>, log: &RemoteLog, other: &Extent) -> anyhow::Result<()> {
-        if seeker.extent().await?.end == other.end {
-            log.delivered().await?.carry_to(&seeker.store.root, self.account)?;
+        let (name, end) = (&seeker.launch.instance, seeker.extent().await?.end);
+        let carry = async { anyhow::Ok(log.delivered().await?.carry_to(&seeker.store.root, self.account)?) };
+        if end == other.end
+            && let Err(error) = carry.await
+        {
+            tracing::warn!(instance = %name, "{name} may deliver the messages of the last minute again: {error:#}");
+        }
+        if let Some(order) = Rewind::of_heir(other, end, clock::now()) {
+            rewind::order(seeker.launch, order)?;
         }
         Ok(())
     }
@@ -113,6 +115,17 @@ impl Admission {
         };
         self.leave_branch(seeker, log, (from..own.end, other), redelivery).await
     }
+}
+
+/// Returns whether a promoted slave's log departs from its old master's at one of that master's forks.
+async fn has_other_branch(
+    seeker: &Seeker<'_>,
+    log: &RemoteLog,
+    own: &Extent,
+    other: &Extent,
+) -> Result<bool, PairError> {
+    let pair = Pair { local: &seeker.log, side: Side::Slave, remote: log };
+    Ok(fork::<_, PairError>(&pair, &other.forks, other, own).await?.is_some())
 }
 
 /// Returns where a slave's log departs from its master's, if it has whole messages beyond that point.

@@ -280,6 +280,11 @@ impl World {
                 if is_promoted
                     && (other.timeline >= timeline.number || !other.running && other.newest >= timeline.number) =>
             {
+                let (own, theirs) = self.stores(seeker);
+                let fork = departure(&theirs.branches.forks(&self.hosts[seeker.at].name), (theirs, false), own);
+                if other.timeline < timeline.number && timeline.lost.is_some() && fork.is_some() {
+                    return Ok(Grounds::Promoted);
+                }
                 let grounds = self.compare(seeker, &other)?;
                 let takes_over = other.timeline < timeline.number && timeline.lost.is_none();
                 let order = Rewind::of_heir(&other, self.stores(seeker).0.end(), self.clock(seeker.at));
@@ -301,9 +306,7 @@ impl World {
         let mut tail = self.unit_mut(seeker.at, seeker.name).store.cut(fork);
         let master = self.stores(seeker).1;
         tail.retain(|number| !master.log[fork.min(master.log.len())..].contains(number));
-        let is_late =
-            |number: &usize| master.promoted_at.is_some_and(|at| self.clients.messages[*number].stored_at > at);
-        if is_given_up && tail.iter().any(is_late) {
+        if is_given_up && tail.iter().any(|number| self.is_after_promotion(*number, master)) {
             let clock = self.clock(seeker.other);
             order_rewind(&mut self.unit_mut(seeker.other, seeker.name).store, fork as u64 * MESSAGE, clock);
         }

@@ -2,7 +2,7 @@
 //! every host that has power, and a producer never retries: each attempt counts.
 
 use crate::{
-    broker::{Process, Unit},
+    broker::{Process, Store, Unit},
     world::{Checked, World},
 };
 use rocketmq_agent_domain::{health::fence::SETTLES, rocketmq::flush::Flush, vocabulary::Timestamp};
@@ -180,9 +180,15 @@ impl World {
     /// Returns whether an old master has served beside this one. Its return moves the consumer back.
     fn has_rival(&self, at: usize, group: &str) -> bool {
         let own = &self.hosts[at].units[group].store;
-        let is_late = |number: &usize| own.promoted_at.is_some_and(|at| self.clients.messages[*number].stored_at > at);
         let mut stores = self.hosts.iter().filter_map(|host| Some(&host.units.get(group)?.store));
-        stores.any(|it| it.timeline() < own.timeline() && it.log.last().is_some_and(is_late))
+        stores.any(|it| {
+            it.timeline() < own.timeline() && it.log.last().is_some_and(|last| self.is_after_promotion(*last, own))
+        })
+    }
+
+    /// Returns whether a message was stored after this master's promotion.
+    pub fn is_after_promotion(&self, number: usize, master: &Store) -> bool {
+        master.promoted_at.is_some_and(|at| self.clients.messages[number].stored_at > at)
     }
 
     /// Reads every queue to its end. Rule 2: no acknowledged message lies unread before the consumer's offset.
