@@ -4,11 +4,13 @@ use crate::{
     commit_logs::{Log, all_logs_agree},
     lab::Lab,
     members::{PATIENCE, never, runs_as_master},
+    one_file::cut_off,
     power::{lose_power_and_tail, until_back},
     real::{LONG, poll, until},
     vm,
     workload::{Workload, set_aside},
 };
+use rocketmq_agent_domain::vocabulary::Role;
 use std::{collections::BTreeSet, time::Duration};
 
 const GROUP: &str = "broker-a";
@@ -39,6 +41,41 @@ pub fn a_tail_that_only_the_slave_kept_is_delivered_again_without_a_command(lab:
     lab.vm("vm2").boot();
     all_is_well(lab, clients);
     assert_ne!(set_aside(lab), before, "the slave kept no file with its tail");
+}
+
+/// The partition ends between the promotion and the slave's start, so the slave sees the old master's branch.
+pub fn a_promotion_outranks_the_branch_of_a_master_that_returns_at_once(lab: &mut Lab) {
+    let mut clients = return_first(lab, "outranked");
+    until(LONG, "the master starts", || runs_as_master(lab, "vm1", GROUP));
+    clients.until_acknowledged_by(GROUP, 500);
+    clients.tell("pause");
+    cut_off(&lab.vms, true);
+    lab.vm("vm2").boot();
+    lab.until_reason("vm2", GROUP, "waits-for-config-host");
+    let vm = lab.host("vm2");
+    let signal = |signal| vm.ok(&["systemctl", "kill", "--signal", signal, "rocketmq-admission@broker-a"]);
+    signal("STOP");
+    poll(LONG, "the promotion is committed", || {
+        let said = vm.exec(&[
+            "timeout",
+            "30",
+            "rocketmq-agent",
+            "group",
+            "promote",
+            GROUP,
+            "--yes",
+            "--accept-loss",
+            "--accept-stale",
+        ]);
+        (lab.instance("vm2", GROUP)?.role == Role::Master).then_some(()).ok_or(vm::text(&said))
+    });
+    cut_off(&lab.vms, false);
+    lab.until_reason("vm1", GROUP, "waits-for-new-master");
+    signal("CONT");
+    lab.until_ready();
+    let resend = format!("rocketmq-agent messages /var/lib/rocketmq/{GROUP}/set-aside/*.messages --resend --ordered");
+    lab.vm("vm1").ok(&["sh", "-c", &resend]);
+    all_is_well(lab, clients);
 }
 
 /// The agent has not seen the first messages, so nothing on vm1 knows that the log ever had one.
@@ -110,17 +147,20 @@ pub fn a_slave_that_has_lost_its_power_is_stale_while_it_waits_for_the_other_hos
     until_back(lab, &["vm1"]);
 }
 
+/// Waits until the master's unit runs this command before its start. Returns the command's pid.
+pub fn until_step(vm: &vm::Vm, step: &str) -> u32 {
+    poll(LONG, &format!("the unit runs {step}"), || {
+        let pid = vm.property("rocketmq-broker-a", "ControlPID");
+        let command = vm::text(&vm.exec(&["cat", &format!("/proc/{pid}/cmdline")]));
+        if command.contains(step) { Ok(pid.parse().unwrap()) } else { Err(command) }
+    })
+}
+
 /// The other host is off, so the permit cannot come before the master has asked it for a minute.
 pub fn a_killed_wait_for_the_permit_starts_no_broker(lab: &mut Lab) {
-    const UNIT: &str = "rocketmq-broker-a";
     let clients = return_first(lab, "unpermitted");
     let vm = lab.host("vm1");
-    let waiting = poll(LONG, "the unit waits for its permit", || {
-        let pid = vm.property(UNIT, "ControlPID");
-        let command = vm::text(&vm.exec(&["cat", &format!("/proc/{pid}/cmdline")]));
-        if command.contains("await-permit") { Ok(pid.parse().unwrap()) } else { Err(command) }
-    });
-    vm.signal(waiting, "KILL");
+    vm.signal(until_step(vm, "await-permit"), "KILL");
     never(Duration::from_secs(20), "the broker started without a permit", || {
         vm.exec(&["pgrep", "--full", "BrokerStartup.*/broker-a/"]).status.success()
     });

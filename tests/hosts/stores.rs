@@ -6,7 +6,7 @@ use crate::{
     members::{PATIENCE, acknowledges, member, never, runs_as_master, until_it_has_the_topic},
     power::until_back,
     real::{LONG, poll, until},
-    silence::all_is_well,
+    silence::{all_is_well, until_step},
     vm::{self, DATA},
     workload::{OFFSETS, Workload},
 };
@@ -16,14 +16,57 @@ const GROUP: &str = "broker-a";
 pub const ROCKSDB: &str = "storeType = \"defaultRocksDB\"";
 
 pub fn an_emptied_store_does_not_start_as_master_while_the_slave_is_off(lab: &mut Lab) {
+    let clients = silence_slave(lab);
+    let pid = lab.pid("vm1", GROUP);
+    lab.vm("vm1").signal(pid, "STOP");
+    empty_store(lab);
+    lab.vm("vm1").signal(pid, "KILL");
+    waits_for_its_slave(lab, clients);
+}
+
+pub fn a_store_that_is_emptied_while_the_slave_is_asked_does_not_start_as_master(lab: &mut Lab) {
+    let clients = silence_slave(lab);
+    lab.vm("vm1").ok(&["sync"]);
+    lab.vm("vm1").power_off();
+    lab.vm("vm1").boot();
+    let vm = lab.host("vm1");
+    // Without the agent, only the admission connects to the slave's port, 11911. It has read its own log by then.
+    vm.ok(&["systemctl", "stop", "rocketmq-agent"]);
+    until(LONG, "it asks the slave", || vm.ok(&["cat", "/proc/net/tcp"]).contains(" 02004D0A:2E87 02 "));
+    empty_store(lab);
+    vm.ok(&["systemctl", "start", "rocketmq-agent"]);
+    let journal = ["journalctl", "--boot", "--unit", "rocketmq-admission@broker-a"];
+    until(LONG, "it compares again", || vm.ok(&journal).contains("has become shorter"));
+    waits_for_its_slave(lab, clients);
+}
+
+pub fn a_store_that_is_emptied_after_its_permit_does_not_start_as_master(lab: &mut Lab) {
+    let clients = silence_slave(lab);
+    lab.host("vm1").signal(lab.pid("vm1", GROUP), "KILL");
+    let pid = until_step(lab.host("vm1"), "carry-offsets");
+    lab.vm("vm1").signal(pid, "STOP");
+    empty_store(lab);
+    lab.vm("vm1").signal(pid, "CONT");
+    waits_for_its_slave(lab, clients);
+}
+
+/// Shuts the slave's host down after both members have stored messages.
+fn silence_slave(lab: &mut Lab) -> Workload {
     let mut clients = Workload::start(lab, "emptied");
     clients.all_is_delivered(lab);
     until_it_has_the_topic(lab, "vm2", GROUP);
-    let pid = lab.pid("vm1", GROUP);
     lab.vm("vm2").shut_down();
-    lab.vm("vm1").signal(pid, "STOP");
-    lab.vm("vm1").ok(&["sh", "-c", &format!("rm -r /{DATA}/{GROUP}/store/*")]);
-    lab.vm("vm1").signal(pid, "KILL");
+    // A refused connection would end each question to the slave at once.
+    lab.vm("vm2").drops_what_comes_to(Some(11911));
+    clients
+}
+
+fn empty_store(lab: &Lab) {
+    lab.host("vm1").ok(&["sh", "-c", &format!("rm -r /{DATA}/{GROUP}/store/*")]);
+}
+
+fn waits_for_its_slave(lab: &mut Lab, clients: Workload) {
+    lab.vm("vm2").drops_what_comes_to(None);
     never(PATIENCE, "an empty master started", || runs_as_master(lab, "vm1", GROUP));
     lab.vm("vm2").boot();
     lab.until_reason("vm1", GROUP, "master-empty");

@@ -50,6 +50,7 @@ pub fn of_power() -> Vec<Suite<Lab>> {
             readme(),
             silence::first_messages_that_only_the_slave_kept_are_delivered_again_without_a_command
         ),
+        suite!("outranked", readme(), silence::a_promotion_outranks_the_branch_of_a_master_that_returns_at_once),
         suite!("strict", readme().strict(), silence::a_strict_master_waits_for_the_tail_that_only_its_slave_kept),
         suite!(
             "silent-agent",
@@ -72,6 +73,12 @@ pub fn of_power() -> Vec<Suite<Lab>> {
 pub fn of_members() -> Vec<Suite<Lab>> {
     vec![
         suite!("emptied", readme(), stores::an_emptied_store_does_not_start_as_master_while_the_slave_is_off),
+        suite!(
+            "emptied-asking",
+            readme(),
+            stores::a_store_that_is_emptied_while_the_slave_is_asked_does_not_start_as_master
+        ),
+        suite!("emptied-permit", readme(), stores::a_store_that_is_emptied_after_its_permit_does_not_start_as_master),
         suite!(
             "restored",
             readme(),
