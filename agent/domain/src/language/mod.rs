@@ -8,7 +8,7 @@ mod commands;
 mod text;
 
 pub use commands::{name_commands_with, with_commands};
-pub use text::Text;
+pub use text::{Draft, Text};
 
 use std::{
     cell::Cell,
@@ -39,16 +39,18 @@ thread_local! {
     static SCOPE: Cell<Scope> = const { Cell::new(Scope { language: None, both: false }) };
 }
 
+/// Restores the scope of before, also after a panic.
+struct OuterScope(Scope);
+
+impl Drop for OuterScope {
+    fn drop(&mut self) {
+        SCOPE.set(self.0);
+    }
+}
+
 impl Scope {
     fn within<T>(self, print: impl FnOnce() -> T) -> T {
-        /// Restores the scope of before, also after a panic.
-        struct Before(Scope);
-        impl Drop for Before {
-            fn drop(&mut self) {
-                SCOPE.set(self.0);
-            }
-        }
-        let _before = Before(SCOPE.replace(self));
+        let _outer = OuterScope(SCOPE.replace(self));
         print()
     }
 }
@@ -70,7 +72,11 @@ impl Language {
 
     /// Prints something in this language.
     pub fn within<T>(self, print: impl FnOnce() -> T) -> T {
-        Scope { language: Some(self), ..SCOPE.get() }.within(print)
+        self.scope().within(print)
+    }
+
+    fn scope(self) -> Scope {
+        Scope { language: Some(self), ..SCOPE.get() }
     }
 }
 
@@ -80,13 +86,13 @@ pub fn in_both<T>(serialize: impl FnOnce() -> T) -> T {
     Scope { both: true, ..SCOPE.get() }.within(serialize)
 }
 
-/// Makes a [`Text`] from an English and a Chinese format string. Both take the same values.
+/// Makes a [`Text`] from an English and a Chinese format string. Both take the same values. Each value is evaluated
+/// twice, and must not await: the thread has the text's language meanwhile.
 #[macro_export]
 macro_rules! text {
     ($english:literal, $chinese:literal $(, $($value:tt)*)?) => {
-        $crate::language::Text::new(
-            || format!($english $(, $($value)*)?),
-            || format!($chinese $(, $($value)*)?),
-        )
+        $crate::language::Draft::begin()
+            .english(format!($english $(, $($value)*)?))
+            .chinese(format!($chinese $(, $($value)*)?))
     };
 }

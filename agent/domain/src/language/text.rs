@@ -1,6 +1,6 @@
 //! A text in English and Chinese.
 
-use super::{Language, SCOPE, with_commands};
+use super::{Language, OuterScope, SCOPE, with_commands};
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
 use std::{
     borrow::Cow,
@@ -18,6 +18,38 @@ pub struct Text {
     chinese: Option<Cow<'static, str>>,
 }
 
+/// A text that is being printed, in one language after the other. [`text!`](crate::text) uses it instead of closures,
+/// which cost the compiler several functions for each of thousands of texts.
+pub struct Draft {
+    english: String,
+    _outer: OuterScope,
+}
+
+impl Draft {
+    /// Switches the thread to English.
+    #[inline(never)]
+    pub fn begin() -> Self {
+        Self { english: String::new(), _outer: OuterScope(SCOPE.replace(Language::English.scope())) }
+    }
+
+    /// Takes the English version, and switches the thread to Chinese.
+    #[inline(never)]
+    pub fn english(self, english: String) -> Self {
+        SCOPE.set(Language::Chinese.scope());
+        Self { english, ..self }
+    }
+
+    /// Takes the Chinese version, and gives the thread its language back.
+    pub fn chinese(self, chinese: String) -> Text {
+        let [english, chinese] = [self.english, chinese].map(|text| match with_commands(&text) {
+            Cow::Owned(changed) => changed,
+            Cow::Borrowed(_) => text,
+        });
+        let chinese = (english != chinese).then_some(Cow::Owned(chinese));
+        Text { english: Cow::Owned(english), chinese }
+    }
+}
+
 impl Text {
     /// Makes a text without values, for a table.
     pub const fn fixed(english: &'static str, chinese: &'static str) -> Self {
@@ -26,13 +58,7 @@ impl Text {
 
     /// Makes a text from what prints it in each language.
     pub fn new(english: impl FnOnce() -> String, chinese: impl FnOnce() -> String) -> Self {
-        let made = |text: String| match with_commands(&text) {
-            Cow::Owned(changed) => changed,
-            Cow::Borrowed(_) => text,
-        };
-        let (english, chinese) = (made(Language::English.within(english)), made(Language::Chinese.within(chinese)));
-        let chinese = (english != chinese).then_some(Cow::Owned(chinese));
-        Self { english: Cow::Owned(english), chinese }
+        Draft::begin().english(english()).chinese(chinese())
     }
 
     /// Prints a value in both languages.

@@ -4,7 +4,7 @@
 //! Every report consists of such lines ([`super::Cause`], [`crate::health::report`]). A line becomes safe at its
 //! creation: from text, from bytes, or from another host's JSON.
 
-use crate::language::Text;
+use crate::language::{Language, Text};
 use serde::{Deserialize, Deserializer, Serialize};
 use std::{fmt, ops::Deref};
 
@@ -67,10 +67,7 @@ impl Shown {
         match c {
             // RocketMQ's logs contain many tabs.
             '\t' | '\u{a0}' => Self::Itself(' '),
-            // `escape_debug` would escape quotes, backslashes and the space in Chinese texts.
-            ' '..='~' | '\u{3000}' => Self::Itself(c),
-            // Every finding has a Chinese text, and `escape_debug` searches long tables for each of its characters.
-            '\u{4e00}'..='\u{9fff}' | '，' | '：' | '；' => Self::Itself(c),
+            _ if is_common(c) => Self::Itself(c),
             _ => Self::Escaped(c.escape_debug()),
         }
     }
@@ -87,9 +84,15 @@ impl Iterator for Shown {
     }
 }
 
+/// Returns whether a character is one of the agent's own texts. `escape_debug` would escape quotes, backslashes and the
+/// Chinese space, and search long tables for the others.
+fn is_common(c: char) -> bool {
+    matches!(c, ' '..='~' | '\u{4e00}'..='\u{9fff}' | '\u{3000}' | '，' | '：' | '；' | '。' | '（' | '）')
+}
+
 /// Returns whether a text is already safe, which is nearly always true.
 fn is_plain(text: &str) -> bool {
-    text.len() <= Line::LONGEST && text.bytes().all(|byte| matches!(byte, b' '..=b'~'))
+    text.len() <= Line::LONGEST && text.chars().all(is_common)
 }
 
 /// Returns the same JSON, with every character that a terminal could obey written as `\uXXXX`. In valid JSON, such
@@ -116,13 +119,14 @@ impl From<String> for Line {
 
 impl From<&str> for Line {
     fn from(text: &str) -> Self {
-        Self(shortened(text, Self::LONGEST).into())
+        Self(if is_plain(text) { text.into() } else { shortened(text, Self::LONGEST).into() })
     }
 }
 
 impl From<Text> for Line {
     fn from(text: Text) -> Self {
-        Self(text.map(|text| if is_plain(text) { text.to_owned() } else { shortened(text, Self::LONGEST) }))
+        let is_safe = [Language::English, Language::Chinese].into_iter().all(|it| is_plain(text.in_language(it)));
+        Self(if is_safe { text } else { text.map(|text| shortened(text, Self::LONGEST)) })
     }
 }
 
