@@ -23,19 +23,24 @@ static AT_ONCE: Semaphore = Semaphore::const_new(8);
 /// No thread can be started, or it cannot give up root: the work has not run then. Or the work panicked.
 pub fn run<T: Send>(account: Option<Account>, work: impl FnOnce() -> T + Send) -> io::Result<T> {
     let Some(account) = account else { return Ok(work()) };
-    let lowered = || {
-        give_up_rights(account)?;
-        Ok(work())
-    };
-    thread::scope(|scope| {
-        let worker = thread::Builder::new().name("as rocketmq".to_owned()).spawn_scoped(scope, lowered)?;
-        worker.join().unwrap_or_else(|_| {
-            Err(io::Error::other(text!(
-                "the task that ran as RocketMQ's account panicked",
-                "以 RocketMQ 账号运行的任务崩溃了"
-            )))
-        })
-    })
+    let mut result = None;
+    in_thread(Box::new(|| result = Some(give_up_rights(account).map(|()| work()))))?;
+    result.ok_or_else(panic_error)?
+}
+
+/// Work without its type. The code that starts a thread is large, and would be compiled for each caller.
+type Work<'w> = Box<dyn FnOnce() + Send + 'w>;
+
+fn in_thread(work: Work<'_>) -> io::Result<()> {
+    thread::scope(|scope| builder().spawn_scoped(scope, work)?.join().map_err(|_| panic_error()))
+}
+
+fn builder() -> thread::Builder {
+    thread::Builder::new().name("as rocketmq".to_owned())
+}
+
+fn panic_error() -> io::Error {
+    io::Error::other(text!("the task that ran as RocketMQ's account panicked", "以 RocketMQ 账号运行的任务崩溃了"))
 }
 
 /// Runs `work` as `account` in the background and waits for it, but no longer than `deadline`.
@@ -54,18 +59,13 @@ pub async fn beside<T: Send + 'static>(
         let permit = AT_ONCE.acquire().await.map_err(io::Error::other)?;
         let (done, ended) = oneshot::channel();
         // Not a thread of the runtime: the runtime would wait for it when the agent ends.
-        thread::Builder::new().name("as rocketmq".to_owned()).spawn(move || {
+        builder().spawn::<Work<'_>, _>(Box::new(move || {
             let result = account.map_or(Ok(()), give_up_rights).map(|()| work());
             drop(permit);
             // The caller may have stopped waiting.
             drop(done.send(result));
-        })?;
-        ended.await.map_err(|_| {
-            io::Error::other(text!(
-                "the task that ran as RocketMQ's account panicked",
-                "以 RocketMQ 账号运行的任务崩溃了"
-            ))
-        })?
+        }))?;
+        ended.await.map_err(|_| panic_error())?
     };
     time::timeout(deadline, begun).await.map_err(late)?
 }
