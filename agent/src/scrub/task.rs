@@ -130,7 +130,7 @@ impl Watch {
                 false => scrubber.tell(&outcome.elsewhere).await,
             }
         }
-        match every.filter(|_| seen.answers) {
+        match every.filter(|every| seen.answers && (record.position.is_some() || record.is_due(*every, clock::now()))) {
             Some(every) => self.pass(scrubber, every).await,
             None => Ok(()),
         }
@@ -141,7 +141,7 @@ impl Watch {
         let (log, sums) = (scrubber.healer.log.cached(), &scrubber.healer.sums);
         // An idle broker is not asked. The report is some seconds old.
         if let Some(end) = self.recorded.filter(|end| reported <= Some(*end))
-            && log.with(move |files| files.bytes(end..end + 8)).await? == [0; 8]
+            && log.with(move |files| files.bytes(end..end + 8)).await?.iter().all(|byte| *byte == 0)
         {
             return Ok(false);
         }

@@ -23,7 +23,13 @@ use rocketmq_agent_domain::{
     vocabulary::Role,
 };
 use serde_json::Value;
-use std::{collections::BTreeSet, io, path::Path, sync::Arc, time::Duration};
+use std::{
+    collections::BTreeSet,
+    io::{self, Read},
+    path::Path,
+    sync::Arc,
+    time::Duration,
+};
 use tokio::{sync::watch, time};
 
 /// Pause between two copies.
@@ -111,12 +117,11 @@ pub(super) async fn fetch(
 
 async fn fetch_table(broker: &Broker, folder: &Path, table: &Table) -> anyhow::Result<()> {
     let (text, path) = (broker.table(table.request).await?, folder.join(table.file));
-    let kept = files::read(&path)?.unwrap_or_default();
-    if kept == text {
+    if holds(&path, &text) {
         return Ok(());
     }
     let text = remoting::quote_integer_keys(&text);
-    if *kept != *text {
+    if !holds(&path, &text) {
         serde_json::from_slice::<serde::de::IgnoredAny>(&text)?;
         for missing in folder.parent().into_iter().chain([folder]).filter(|it| !it.exists()) {
             files::make_directory(missing, 0o750, None)?;
@@ -124,6 +129,18 @@ async fn fetch_table(broker: &Broker, folder: &Path, table: &Table) -> anyhow::R
         files::write_file(&path, &text, MODE, None)?;
     }
     Ok(())
+}
+
+/// Returns whether a file has this content. It reads in parts, because a table can have megabytes.
+fn holds(path: &Path, content: &[u8]) -> bool {
+    let Ok(mut file) = untrusted::file(path) else { return content.is_empty() };
+    let mut buffer = [0; 32 << 10];
+    file.metadata().is_ok_and(|it| it.len() == content.len() as u64)
+        && content.chunks(buffer.len()).all(|part| {
+            let kept = &mut buffer[..part.len()];
+            // `==` calls memcmp, which takes one byte at a time in musl.
+            file.read_exact(kept).is_ok() && memchr::arch::all::is_equal(kept, part)
+        })
 }
 
 /// Adds the last known entries of the master to a promoted slave's own files. Call this before the slave starts.
@@ -194,6 +211,18 @@ mod tests {
     };
     use std::fs;
     use tokio_util::codec::Encoder;
+
+    #[test]
+    fn a_copy_is_outdated_by_any_byte_or_another_length() {
+        let (file, table) = (tempfile::NamedTempFile::new().unwrap(), vec![b'x'; 70_001]);
+        fs::write(&file, &table).unwrap();
+        assert!(holds(file.path(), &table) && !holds(file.path(), &table[1..]));
+        for at in [0, 32 << 10, 70_000] {
+            let mut other = table.clone();
+            other[at] = b'y';
+            assert!(!holds(file.path(), &other), "{at}");
+        }
+    }
 
     /// Copies the tables of a master whose table of topics has this length. Returns the lengths of the copies.
     async fn copied(length: usize) -> (anyhow::Result<()>, Vec<Option<usize>>) {

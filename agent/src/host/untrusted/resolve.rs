@@ -34,12 +34,17 @@ const LOOK: OFlags = OFlags::RDONLY.union(OFlags::NONBLOCK).union(OFlags::NOFOLL
 /// # Errors
 /// The folder is missing, is not a folder, or the path leads over a link that the account could have made.
 pub fn folder(path: &Path) -> io::Result<OwnedFd> {
+    without_links(path, LIST)?.map_or_else(|| walked(path), Ok)
+}
+
+/// Opens a path in one call; `None` if it has to be walked.
+fn without_links(path: &Path, flags: OFlags) -> io::Result<Option<OwnedFd>> {
     let resolve = ResolveFlags::NO_SYMLINKS | ResolveFlags::NO_MAGICLINKS;
     // Without NOFOLLOW: with it, a link at the end would be reported as "not a folder".
-    match openat2(CWD, path, LIST.difference(OFlags::NOFOLLOW), Mode::empty(), resolve) {
-        Ok(folder) => Ok(folder),
+    match openat2(CWD, path, flags.difference(OFlags::NOFOLLOW), Mode::empty(), resolve) {
+        Ok(opened) => Ok(Some(opened)),
         // The path has a link, the kernel lacks the call (ENOSYS), or a sandbox refuses it (seccomp's EPERM).
-        Err(Errno::LOOP | Errno::NOSYS | Errno::PERM | Errno::INVAL | Errno::ACCESS) => walked(path),
+        Err(Errno::LOOP | Errno::NOSYS | Errno::PERM | Errno::INVAL | Errno::ACCESS) => Ok(None),
         Err(error) => Err(error.into()),
     }
 }
@@ -65,6 +70,13 @@ pub(super) fn walked(path: &Path) -> io::Result<OwnedFd> {
 /// As for [`folder`]. Also if it is no regular file, or a hard link to another owner's file in a folder that the
 /// account can change.
 pub fn file(path: &Path) -> io::Result<File> {
+    // Only a file with a second name needs a look at its folder.
+    if let Some(file) = without_links(path, LOOK)?
+        && fstat(&file).is_ok_and(|found| kind(&found) == FileType::RegularFile && found.st_nlink == 1)
+    {
+        fcntl_setfl(&file, OFlags::empty())?;
+        return Ok(file.into());
+    }
     let found = find(path)?;
     let name = found.name.ok_or(Errno::ISDIR)?;
     at_once(&found.folder, &name)
@@ -136,7 +148,7 @@ pub fn read(path: &Path, most: u64) -> io::Result<Vec<u8>> {
 /// # Errors
 /// It cannot be read.
 pub fn read_some(file: &File, most: u64) -> io::Result<Vec<u8>> {
-    let mut bytes = Vec::new();
+    let mut bytes = Vec::with_capacity(4096);
     file.take(most).read_to_end(&mut bytes)?;
     Ok(bytes)
 }
@@ -180,11 +192,19 @@ struct Found {
 
 fn find(path: &Path) -> io::Result<Found> {
     let mut rest: VecDeque<OsString> = path.components().map(|part| part.as_os_str().to_owned()).collect();
-    let mut folder = openat(CWD, c".", PASS, Mode::empty())?;
+    let start = rest.pop_front_if(|part| part == "/").unwrap_or_else(|| ".".into());
+    let mut folder = openat(CWD, &start, PASS, Mode::empty())?;
     let mut links = 0;
     while let Some(part) = rest.pop_front() {
         if part == "/" || part == "." || part == ".." {
             folder = openat(&folder, &part, PASS, Mode::empty())?;
+            continue;
+        }
+        // PASS opens only a folder, and no link to one.
+        if !rest.is_empty()
+            && let Ok(next) = openat(&folder, &part, PASS, Mode::empty())
+        {
+            folder = next;
             continue;
         }
         match statat(&folder, &part, AtFlags::SYMLINK_NOFOLLOW) {
