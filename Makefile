@@ -246,13 +246,16 @@ demo-release:
 clean-demo: ## Remove what it wrote
 	tests/demo.sh clean
 
+STATIC := x86_64-unknown-linux-musl
 target/bench/%/rocketmq-agent:
+	@tests/setup.sh static
 	rm -rf $(@D) && mkdir -p $(@D)/tree
 	git archive $* | tar -x -C $(@D)/tree
-	cd $(@D)/tree && cargo build --release --locked --target-dir target --bin rocketmq-agent
-	mv $(@D)/tree/target/release/rocketmq-agent $@ && rm -rf $(@D)/tree
+	cd $(@D)/tree && CC_x86_64_unknown_linux_musl=musl-gcc \
+		cargo build --release --locked --target $(STATIC) --target-dir target --bin rocketmq-agent
+	mv $(@D)/tree/target/$(STATIC)/release/rocketmq-agent $@ && rm -rf $(@D)/tree
 
-bench: release ## Measure the agent: tests/bench/run.sh
+bench: package-parts ## Measure the packaged agent: tests/bench/run.sh
 	tests/bench/run.sh
 
 packaging-tools: ## Install what the packages are built and checked with; the first time some minutes

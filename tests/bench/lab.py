@@ -15,7 +15,7 @@ import urllib.request
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 WORK = pathlib.Path(os.environ["BENCH_WORK"])
-AGENT = pathlib.Path(os.environ.get("AGENT", ROOT / "target/release/rocketmq-agent"))
+AGENT = pathlib.Path(os.environ.get("AGENT", ROOT / "target/x86_64-unknown-linux-musl/release/rocketmq-agent"))
 STANDIN = ROOT / "target/release/examples/standin"
 ZIP = ROOT / "target/rocketmq/rocketmq-all-5.5.0-bin-release.zip"
 # Below the ports that the kernel gives to outgoing connections, and away from those of the tests.

@@ -1,11 +1,11 @@
 #!/usr/bin/env bash
-# Measures the release build of the agent and prints one table: what, how much, what it is held against, the ratio, the
+# Measures the packaged program and prints one table: what, how much, what it is held against, the ratio, the
 # target. It judges nothing: it fails only where it could not measure. `make bench` builds the agent first.
 #
 #   run.sh                  everything, about an hour
 #   run.sh idle http …      only these: idle consumers pages http restart startup plan compare sync hosts
 #
-# AGENT       the agent to measure (default target/release/rocketmq-agent)
+# AGENT       the agent to measure (default: the static program of the packages)
 # BESIDE      the baseline of idle (default: 8194ca7, built from the history)
 # BENCH_SECONDS  the length of each measurement in consumers (default 120, at most 300)
 # BENCH_PORT  the first of 700 ports on loopback (default 25000)
@@ -15,7 +15,7 @@ root=$(cd "$here/../.." && pwd)
 all=(idle consumers pages http restart startup plan compare sync hosts)
 fail() { echo "bench: $*" >&2; exit 1; }
 
-agent=${AGENT:-$root/target/release/rocketmq-agent}
+agent=${AGENT:-$root/target/x86_64-unknown-linux-musl/release/rocketmq-agent}
 [ -x "$agent" ] || fail "$agent is missing: run 'make bench'"
 declare -A needs=([idle]="python3 java" [consumers]="python3 java ss" [pages]="python3 java" [http]="python3 java nginx wrk" [restart]="python3" [startup]="python3 java" [plan]="python3" [compare]="python3" [sync]="python3 ss" [hosts]="systemd-nspawn debootstrap")
 [ $# -gt 0 ] || set -- "${all[@]}"
