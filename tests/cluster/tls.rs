@@ -144,7 +144,11 @@ pub fn a_client_that_speaks_tls_sends_and_receives_and_one_that_does_not_is_shut
         (true, said) if said.contains("sent=100 ok=100") => Ok(()),
         (_, said) => Err(said),
     });
-    let (ok, said) = lab.java(&["receive", "--topic", "Closed", "--group", "closed", "--expect", "100"]);
+    // So does a consumer, whose start then fails before it has read anything.
+    let (ok, said) = poll(crate::lab::LONG, "a consumer has started", || {
+        let (ok, said) = lab.java(&["receive", "--topic", "Closed", "--group", "closed", "--expect", "100"]);
+        if said.contains("received=") { Ok((ok, said)) } else { Err(said) }
+    });
     assert!(ok && said.contains("distinct=100"), "{said}");
 }
 
