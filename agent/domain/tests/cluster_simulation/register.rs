@@ -23,9 +23,11 @@ use rocketmq_agent_domain::{
     vocabulary::{HostName, Line, Size},
 };
 use std::{
-    collections::{BTreeMap, BTreeSet},
+    cell::RefCell,
+    collections::{BTreeMap, BTreeSet, HashMap},
     hash::{DefaultHasher, Hasher},
     rc::Rc,
+    thread::LocalKey,
 };
 
 /// A committed document, and what follows from it.
@@ -39,6 +41,27 @@ pub struct Goal {
     pub placement_digest: Line,
 }
 
+type Cache<T> = RefCell<HashMap<String, T>>;
+
+// Most seeds pass through the same files and placements.
+thread_local! {
+    static TOPOLOGIES: Cache<Result<Rc<Topology>, String>> = Cache::default();
+    static GOALS: Cache<Goal> = Cache::default();
+}
+
+fn remember<T: Clone>(cache: &'static LocalKey<Cache<T>>, key: String, make: impl FnOnce() -> T) -> T {
+    cache.with_borrow_mut(|cache| {
+        if cache.len() > 2_000 {
+            cache.clear();
+        }
+        cache.entry(key).or_insert_with(make).clone()
+    })
+}
+
+fn topology(text: &str) -> Result<Rc<Topology>, String> {
+    remember(&TOPOLOGIES, text.to_owned(), || read(text).map(Rc::new).map_err(|why| format!("{why:?}")))
+}
+
 fn digest(text: &str) -> Line {
     let mut hasher = DefaultHasher::new();
     hasher.write(text.as_bytes());
@@ -47,14 +70,20 @@ fn digest(text: &str) -> Line {
 
 impl Goal {
     pub fn first(text: String) -> Rc<Self> {
-        let topology = read(&text).unwrap();
+        let topology = topology(&text).unwrap();
         let (placement, config_hosts) = (place(&topology, None).unwrap(), config_hosts(&topology));
         let content = Content { text, placement, config_hosts, paused: None, trial: None, intents: Vec::new() };
-        Rc::new(Self::new(Document::first(content).unwrap(), Rc::new(topology)))
+        Rc::new(Self::new(Document::first(content).unwrap()))
     }
 
-    fn new(document: Document, topology: Rc<Topology>) -> Self {
-        let placement = document.placement();
+    fn new(document: Document) -> Self {
+        let key = format!("{}{:?}", document.text(), document.placement());
+        let same = remember(&GOALS, key, || Self::render(document.clone()));
+        Self { entry: Entry::seatless(document), ..same }
+    }
+
+    fn render(document: Document) -> Self {
+        let (topology, placement) = (topology(document.text()).unwrap(), document.placement());
         let facts = HostFacts { memory: Size::mib(32768), java: Java { program: "/j".into(), release: 17 } };
         let of = |host: &HostName| (host.clone(), Rc::new(desired(&topology, placement, host, &facts).unwrap()));
         Self {
@@ -69,14 +98,6 @@ impl Goal {
 
     pub fn document(&self) -> &Document {
         self.entry.document()
-    }
-
-    fn followed_by(&self, next: Document) -> Self {
-        match (next.text() == self.document().text(), next.placement() == self.document().placement()) {
-            (true, true) => Self { entry: Entry::seatless(next), ..self.clone() },
-            (true, false) => Self::new(next, self.topology.clone()),
-            _ => Self::new(next.clone(), Rc::new(next.topology().unwrap())),
-        }
     }
 }
 
@@ -185,7 +206,7 @@ impl World {
                 }
             }
         }
-        let topology = read(&content.text).map_err(impossible)?;
+        let topology = topology(&content.text).map_err(Refusal::Impossible)?;
         content.placement = place(&topology, Some(&content.placement)).map_err(impossible)?;
         if matches!(edit, Edit::File(..)) {
             keeps_masters(document.placement(), &topology, &content.placement).map_err(impossible)?;
@@ -218,7 +239,7 @@ impl World {
 
     fn commit(&mut self, at: usize, next: Document) {
         let before = self.newest().clone();
-        let goal = Rc::new(before.followed_by(next.clone()));
+        let goal = Rc::new(Goal::new(next.clone()));
         self.note(at, format_args!("commits {}: {}", next.generation(), next.change().unwrap().message));
         self.history.push(goal.clone());
         for voter in before.document().config_hosts().iter().map(index).chain([at]) {
