@@ -167,6 +167,7 @@ pub trait Supervisor {
     }
 
     /// Gives this launch to a start that still waits for its permit. A promotion can change its role meanwhile.
+    /// Also makes sure that the permit is still being sought.
     fn update_start(&self, launch: &Launch) -> impl Future<Output = Result<(), SupervisorError>> + Send {
         let _ = launch;
         async { Ok(()) }

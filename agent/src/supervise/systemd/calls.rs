@@ -14,7 +14,7 @@ use crate::supervise::{
     record::{self, Record, Run},
 };
 use rocketmq_agent_domain::{
-    desired::launch::Launch,
+    desired::{launch::Launch, unit},
     observed::{ended, process::ProcessState},
     vocabulary::{Cause, InstanceName, Limits},
 };
@@ -181,15 +181,21 @@ impl Supervisor for Systemd {
     }
 
     async fn update_start(&self, launch: &Launch) -> Result<(), SupervisorError> {
-        if self.shared.lock().get(&launch.instance).is_some_and(|record| record.launch == *launch) {
-            return Ok(());
-        }
         let connection = self.shared.connection().await?;
         let _turn = self.shared.turn.lock().await;
-        if self.shared.look(&connection, &launch.instance).await?.sub == "start-pre"
-            && units::keep(&self.shared, &manager(&connection).await?, launch).await?.is_ok()
-        {
+        if self.shared.look(&connection, &launch.instance).await?.sub != "start-pre" {
+            return Ok(());
+        }
+        let manager = manager(&connection).await?;
+        let is_current = self.shared.lock().get(&launch.instance).is_some_and(|record| record.launch == *launch);
+        if !is_current && units::keep(&self.shared, &manager, launch).await?.is_ok() {
             self.amend(launch, |record| record.launch = launch.clone());
+        }
+        // The admission may have been stopped, or its permit may have ended unseen. One that still runs just goes on.
+        if self.shared.gate.get().is_some_and(|gate| !gate.admits(launch)) {
+            let unit = unit::admission_name(&self.shared.names, &launch.instance);
+            let refusal = |source| SupervisorError::bus(text!("start {unit}", "启动 {unit}"), source);
+            manager.start_unit(&unit, "fail").await.map_err(refusal)?;
         }
         Ok(())
     }

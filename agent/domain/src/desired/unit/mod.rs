@@ -102,6 +102,12 @@ pub fn name(names: &LocalNames, instance: &InstanceName) -> Result<String, UnitE
     if name == names.agent_unit() { Err(UnitError::Reserved) } else { Ok(name) }
 }
 
+/// Returns the name of the unit that seeks an instance's permit.
+pub fn admission_name(names: &LocalNames, instance: &InstanceName) -> String {
+    let cluster = names.cluster().map(|name| format!("{name}:")).unwrap_or_default();
+    format!("{ADMISSION}@{cluster}{instance}.service")
+}
+
 /// Returns the text of an instance's unit.
 ///
 /// # Errors
@@ -121,15 +127,15 @@ pub fn render(launch: &Launch, options: &Options<'_>) -> Result<String, UnitErro
         text.comment(
             "Writes the permit that a start waits for; beside the agent, so that it needs no agent that runs.",
         );
-        let cluster = options.names.cluster().map(|name| format!("{name}:")).unwrap_or_default();
-        text.line("Wants", &format!("{ADMISSION}@{cluster}{}.service", launch.instance));
+        text.line("Wants", &admission_name(options.names, &launch.instance));
     }
     text.comment("How often it may fail is the agent's to say; where there is no agent, it is tried again and again.");
     text.line("StartLimitIntervalSec", "0");
 
     text.section("Service");
     text.line("Type", "exec");
-    let last_check = admission.as_ref().filter(|_| launch.role != Role::Slave).map(|wait| format!("{wait} --now"));
+    // A slave has it too, because it may be promoted while it waits.
+    let last_check = admission.as_ref().map(|wait| format!("{wait} --now"));
     let steps = [
         ("Ends when there is a permit: no member starts on a commit log that lacks what the other one has.", admission),
         ("After a crash: repairs the timer wheel and shortens the recovery. It may fail.", recovery(launch, options)?),
