@@ -10,10 +10,11 @@ use crate::{
     vm,
     workload::{Workload, set_aside},
 };
-use rocketmq_agent_domain::vocabulary::Role;
-use std::{collections::BTreeSet, time::Duration};
+use rocketmq_agent_domain::{admission::rewind::Rewind, vocabulary::Role};
+use std::{collections::BTreeSet, fs, time::Duration};
 
 const GROUP: &str = "broker-a";
+const ADMISSION: &str = "rocketmq-admission@broker-a";
 
 /// Checks that the group serves again, has every acknowledged message, and that its members agree.
 pub fn all_is_well(lab: &Lab, mut clients: Workload) {
@@ -43,38 +44,69 @@ pub fn a_tail_that_only_the_slave_kept_is_delivered_again_without_a_command(lab:
     assert_ne!(set_aside(lab), before, "the slave kept no file with its tail");
 }
 
-/// The partition ends between the promotion and the slave's start, so the slave sees the old master's branch.
-pub fn a_promotion_outranks_the_branch_of_a_master_that_returns_at_once(lab: &mut Lab) {
-    let mut clients = return_first(lab, "outranked");
+/// Lets vm1 acknowledge on a branch. Then boots vm2 in a partition, and freezes the admission of its slave.
+fn branch_unknown_to_the_slave(lab: &mut Lab, prefix: &str) -> Workload {
+    let mut clients = return_first(lab, prefix);
     until(LONG, "the master starts", || runs_as_master(lab, "vm1", GROUP));
     clients.until_acknowledged_by(GROUP, 500);
     clients.tell("pause");
     cut_off(&lab.vms, true);
     lab.vm("vm2").boot();
     lab.until_reason("vm2", GROUP, "waits-for-config-host");
-    let vm = lab.host("vm2");
-    let signal = |signal| vm.ok(&["systemctl", "kill", "--signal", signal, "rocketmq-admission@broker-a"]);
-    signal("STOP");
+    lab.vm("vm2").ok(&["systemctl", "kill", "--signal", "STOP", ADMISSION]);
+    clients
+}
+
+fn promote_stale_slave(lab: &mut Lab, options: &str) {
+    let promote = format!("timeout 30 rocketmq-agent group promote {GROUP} --yes --accept-stale {options}");
     poll(LONG, "the promotion is committed", || {
-        let said = vm.exec(&[
-            "timeout",
-            "30",
-            "rocketmq-agent",
-            "group",
-            "promote",
-            GROUP,
-            "--yes",
-            "--accept-loss",
-            "--accept-stale",
-        ]);
+        let said = lab.host("vm2").exec(&["sh", "-c", &promote]);
         (lab.instance("vm2", GROUP)?.role == Role::Master).then_some(()).ok_or(vm::text(&said))
     });
-    cut_off(&lab.vms, false);
+}
+
+/// Lets the frozen slave go on when the old master has stopped.
+fn thaw_promoted_slave(lab: &mut Lab) {
     lab.until_reason("vm1", GROUP, "waits-for-new-master");
-    signal("CONT");
+    lab.vm("vm2").ok(&["systemctl", "kill", "--signal", "CONT", ADMISSION]);
     lab.until_ready();
+}
+
+/// The partition ends between the promotion and the slave's start, so the slave sees the old master's branch.
+pub fn a_promotion_outranks_the_branch_of_a_master_that_returns_at_once(lab: &mut Lab) {
+    let clients = branch_unknown_to_the_slave(lab, "outranked");
+    promote_stale_slave(lab, "--accept-loss");
+    cut_off(&lab.vms, false);
+    thaw_promoted_slave(lab);
     let resend = format!("rocketmq-agent messages /var/lib/rocketmq/{GROUP}/set-aside/*.messages --resend --ordered");
     lab.vm("vm1").ok(&["sh", "-c", &resend]);
+    all_is_well(lab, clients);
+}
+
+pub fn a_promotion_that_gives_up_no_host_delivers_the_old_masters_branch_again(lab: &mut Lab) {
+    let clients = branch_unknown_to_the_slave(lab, "resent");
+    cut_off(&lab.vms, false);
+    // Beside a master that answers, the command refuses a slave that is not in sync. Its stop wakes the master.
+    lab.host("vm1").signal(lab.pid("vm1", GROUP), "STOP");
+    promote_stale_slave(lab, "");
+    thaw_promoted_slave(lab);
+    all_is_well(lab, clients);
+}
+
+/// Consumers may have read the slave's branch meanwhile.
+pub fn a_master_with_an_open_branch_sets_consumers_back_after_a_clean_boot(lab: &mut Lab) {
+    let clients = branch_unknown_to_the_slave(lab, "reopened");
+    lab.vm("vm1").shut_down();
+    let note = lab.host("vm1").path(&format!("{}/{GROUP}/notes/rewind.json", vm::DATA));
+    let fork = || Some(serde_json::from_slice::<Rewind>(&fs::read(&note).ok()?).unwrap().fork);
+    let before = fork();
+    cut_off(&lab.vms, false);
+    lab.vm("vm1").boot();
+    until(LONG, "it has a new order", || fork() > before);
+    until(LONG, "it has started on the slave's answer", || {
+        lab.host("vm1").journal(ADMISSION, 20).contains("may start (Promoted)")
+    });
+    lab.vm("vm2").ok(&["systemctl", "kill", "--signal", "CONT", ADMISSION]);
     all_is_well(lab, clients);
 }
 
@@ -164,6 +196,14 @@ pub fn a_killed_wait_for_the_permit_starts_no_broker(lab: &mut Lab) {
     never(Duration::from_secs(20), "the broker started without a permit", || {
         vm.exec(&["pgrep", "--full", "BrokerStartup.*/broker-a/"]).status.success()
     });
+    until_back(lab, &["vm2"]);
+    all_is_well(lab, clients);
+}
+
+pub fn a_start_goes_on_although_its_admission_has_ended_without_a_permit(lab: &mut Lab) {
+    let clients = return_first(lab, "unsought");
+    until_step(lab.host("vm1"), "await-permit");
+    lab.vm("vm1").ok(&["systemctl", "stop", ADMISSION]);
     until_back(lab, &["vm2"]);
     all_is_well(lab, clients);
 }

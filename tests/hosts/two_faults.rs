@@ -51,6 +51,13 @@ pub fn of_power() -> Vec<Suite<Lab>> {
             silence::first_messages_that_only_the_slave_kept_are_delivered_again_without_a_command
         ),
         suite!("outranked", readme(), silence::a_promotion_outranks_the_branch_of_a_master_that_returns_at_once),
+        suite!(
+            "branch-resent",
+            readme(),
+            silence::a_promotion_that_gives_up_no_host_delivers_the_old_masters_branch_again
+        ),
+        suite!("unsought", readme(), silence::a_start_goes_on_although_its_admission_has_ended_without_a_permit),
+        suite!("open-branch", readme(), silence::a_master_with_an_open_branch_sets_consumers_back_after_a_clean_boot),
         suite!("strict", readme().strict(), silence::a_strict_master_waits_for_the_tail_that_only_its_slave_kept),
         suite!(
             "silent-agent",

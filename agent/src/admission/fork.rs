@@ -53,7 +53,9 @@ impl Admission {
         let silent: BTreeSet<HostName> = unheard.map(|(host, _)| host.clone()).collect();
         // Without a channel no agent could ever close the branch.
         let begins_branch = tries.has_channel && !silent.is_empty();
-        if missed.map_or(is_unclean || begins_branch, |missed| missed.lost.is_some()) {
+        // While it was away, consumers may have read a slave that is still on the other branch.
+        let has_branch = begins_branch || branches::of(launch).is_ok_and(|all| all.is_open());
+        if missed.map_or(is_unclean || has_branch, |missed| missed.lost.is_some()) {
             // A slave of another branch has that branch's offsets.
             let has_slaves = missed.is_none() && silent.is_empty() && !offsets::has_other_branch(&launch.directory);
             let of_slaves = if has_slaves { offsets::newest(client, &launch.offsets_of).await.ok() } else { None };

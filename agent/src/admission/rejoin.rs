@@ -14,7 +14,7 @@ use super::{
 use crate::{
     host::clock,
     store::{
-        commit_log::{Comparison, Pair, Side, compare, fork},
+        commit_log::{Comparison, Pair, Side, compare},
         elected, rewind,
     },
     sync::{PairError, RemoteLog},
@@ -41,8 +41,7 @@ impl Admission {
         if is_promoted && !timeline.may_have_more(seeker.partner) {
             return Ok(Attempt::Granted(Grounds::Promoted));
         }
-        let own = seeker.extent().await?;
-        tries.end = tries.end.max(own.end);
+        let own = tries.extent(seeker).await?;
         let waiting = if is_promoted { finding::WAITS_FOR_OLD_MASTER } else { finding::WAITS_FOR_NEW_MASTER };
         let waits = |why: Option<&dyn Display>| Ok(waits_for(&waiting, seeker, &own, why));
         let Some(log) = &channel.log else {
@@ -64,14 +63,18 @@ impl Admission {
             // The slave is already part of the timeline. This store was restored from a copy, or lost its note.
             true if has_joined => self.compare(seeker, log, own.clone(), &other, tries).await,
             true if other.running || other.newest < timeline.number => return waits(None),
-            // The old master began a branch, and was given up before this slave heard of it.
-            true if timeline.lost.is_some() && has_other_branch(seeker, log, &own, &other).await? => {
-                Ok(Attempt::Granted(Grounds::Promoted))
-            }
-            true => self.compare(seeker, log, own.clone(), &other, tries).await,
+            true => match seeker.departure(log, &own, &other).await? {
+                // The old master began a branch before this slave heard of it. Consumers have that branch's offsets.
+                Some(fork) => {
+                    self.order_rewind(seeker.instance, fork, None, false)?;
+                    return Ok(Attempt::Granted(Grounds::Promoted));
+                }
+                None => self.compare(seeker, log, own.clone(), &other, tries).await,
+            },
             false if !has_joined => return waits(None),
             false => {
-                let given_up_until = if timeline.overrules() { Some(Timestamp::default()) } else { other.promoted_at };
+                let gives_up = timeline.gives_up(!seeker.forks().is_empty());
+                let given_up_until = if gives_up { other.promoted_at } else { Some(Timestamp::default()) };
                 self.follow(seeker, log, (own.clone(), &other), Redelivery::After(given_up_until)).await
             }
         };
@@ -115,17 +118,6 @@ impl Admission {
         };
         self.leave_branch(seeker, log, (from..own.end, other), redelivery).await
     }
-}
-
-/// Returns whether a promoted slave's log departs from its old master's at one of that master's forks.
-async fn has_other_branch(
-    seeker: &Seeker<'_>,
-    log: &RemoteLog,
-    own: &Extent,
-    other: &Extent,
-) -> Result<bool, PairError> {
-    let pair = Pair { local: &seeker.log, side: Side::Slave, remote: log };
-    Ok(fork::<_, PairError>(&pair, &other.forks, other, own).await?.is_some())
 }
 
 /// Returns where a slave's log departs from its master's, if it has whole messages beyond that point.

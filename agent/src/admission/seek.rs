@@ -12,7 +12,6 @@ use crate::{
     config::inventory::Inventory,
     host::{clock, machine},
     store::{
-        branches,
         commit_log::{Comparison, LocalLog, Pair, Side, compare, fork},
         mark, rewind,
     },
@@ -229,8 +228,7 @@ impl Admission {
     }
 
     async fn ask(&self, seeker: &Seeker<'_>, channel: &Channel, tries: &mut Tries) -> anyhow::Result<Attempt> {
-        let own = seeker.extent().await?;
-        tries.end = tries.end.max(own.end);
+        let own = tries.extent(seeker).await?;
         let Some(log) = &channel.log else {
             let why = text!("the hosts share no secret", "这些主机没有共同的密钥");
             let cure = text!(
@@ -305,17 +303,15 @@ impl Admission {
         tries: &mut Tries,
     ) -> Result<Attempt, PairError> {
         if seeker.launch.role == Role::Slave {
-            let pair = Pair { local: &seeker.log, side: Side::Slave, remote: log };
-            return match fork(&pair, &other.forks, other, &own).await? {
+            return match seeker.departure(log, &own, other).await? {
                 Some(from) => self.leave_branch(seeker, log, (from..own.end, other), Redelivery::All).await,
                 None => repair::slave(self, seeker, log, own, other).await,
             };
         }
-        let forks = branches::of(seeker.launch).unwrap_or_default().forks(seeker.partner);
         let pair = Pair { local: &seeker.log, side: Side::Master, remote: log };
         // An emptied or restored store is not the one that began the branch.
         let is_whole = self.reached(&seeker.launch.instance).is_ok_and(|reached| reached <= own.end);
-        if is_whole && fork(&pair, &forks, &own, other).await?.is_some() {
+        if is_whole && fork(&pair, &seeker.forks(), &own, other).await?.is_some() {
             return Ok(Attempt::Granted(Grounds::Promoted));
         }
         repair::master(self, seeker, log, own, other, tries).await

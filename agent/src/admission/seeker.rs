@@ -3,9 +3,11 @@
 use crate::{
     host::files::{self, FileError},
     store::{
-        commit_log::{LocalLog, LogError},
+        branches,
+        commit_log::{LocalLog, LogError, Pair, Side, fork},
         divergence, mark,
     },
+    sync::{PairError, RemoteLog},
 };
 use rocketmq_agent_domain::{
     admission::{Grounds, Member, Pending},
@@ -47,6 +49,15 @@ pub(super) struct Tries {
     pub said: Option<Cause>,
 }
 
+impl Tries {
+    /// Returns how far the seeker's log reaches, and remembers that a member is asked about it.
+    pub async fn extent(&mut self, seeker: &Seeker<'_>) -> Result<Extent, LogError> {
+        let own = seeker.extent().await?;
+        self.end = self.end.max(own.end);
+        Ok(own)
+    }
+}
+
 /// The result of an attempt.
 pub(super) enum Attempt {
     Granted(Grounds),
@@ -77,6 +88,16 @@ impl Seeker<'_> {
         let newest = self.instance.broker.as_ref().map_or(FIRST, ExpectedBroker::newest_timeline);
         let timeline = self.timeline;
         Ok(Extent { role, min, end, file_size, timeline, newest, ..Extent::default() })
+    }
+
+    /// Returns where it began branches as a master that the other member has not joined.
+    pub fn forks(&self) -> Vec<u64> {
+        branches::of(self.launch).unwrap_or_default().forks(self.partner)
+    }
+
+    /// Returns the fork of the other member behind which its own log has another branch.
+    pub async fn departure(&self, log: &RemoteLog, own: &Extent, other: &Extent) -> Result<Option<u64>, PairError> {
+        fork(&Pair { local: &self.log, side: Side::Slave, remote: log }, &other.forks, other, own).await
     }
 
     /// Forgets that its log differed from the other member's, because it has given up that part.

@@ -38,6 +38,12 @@ impl Timeline {
         self.former.as_ref() == Some(&self.from)
     }
 
+    /// Returns whether a person has given up what only the former master has. A promotion beside its living host promises
+    /// to lose nothing, but cannot copy a branch that this master has open.
+    pub fn gives_up(&self, has_open_branch: bool) -> bool {
+        !self.overrules() && (self.lost.is_some() || !has_open_branch)
+    }
+
     /// Returns whether a member of the group may have messages that the promoted one needs before it starts.
     pub fn may_have_more(&self, member: &HostName) -> bool {
         match (&self.former, &self.lost) {

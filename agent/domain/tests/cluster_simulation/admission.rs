@@ -150,6 +150,9 @@ impl World {
         let may_be_short = missed.map_or(store.is_unclean || begins_branch, |missed| missed.lost.is_some());
         if instance.launch.role == Role::Slave {
             store.rewind = None;
+        } else if is_master && missed.is_none() && store.branches.is_open() {
+            // Only here does the model rely on the ceilings, because the consumer may have read the other branch.
+            order_rewind(store, store.end().min(store.offset as u64 * MESSAGE), clock);
         } else if is_master && may_be_short || grounds == Grounds::LossAccepted {
             order_rewind(store, store.end(), clock);
         }
@@ -282,7 +285,9 @@ impl World {
             {
                 let (own, theirs) = self.stores(seeker);
                 let fork = departure(&theirs.branches.forks(&self.hosts[seeker.at].name), (theirs, false), own);
-                if other.timeline < timeline.number && timeline.lost.is_some() && fork.is_some() {
+                if let Some(fork) = fork.filter(|_| other.timeline < timeline.number) {
+                    let clock = self.clock(seeker.at);
+                    order_rewind(&mut self.unit_mut(seeker.at, seeker.name).store, fork as u64 * MESSAGE, clock);
                     return Ok(Grounds::Promoted);
                 }
                 let grounds = self.compare(seeker, &other)?;
@@ -295,13 +300,14 @@ impl World {
             }
             Some(other) if !is_promoted && other.timeline >= timeline.number => {
                 let (own, theirs) = self.stores(seeker);
-                Ok(self.leave_branch(seeker, common(own, theirs), true))
+                let gives_up = timeline.gives_up(!own.branches.forks(seeker.member.partner).is_empty());
+                Ok(self.leave_branch(seeker, common(own, theirs), gives_up))
             }
             _ => seeker.waits(&waiting),
         }
     }
 
-    /// Cuts a slave's log at a fork. After a promotion, the model sets all of the tail aside and resends none of it.
+    /// Cuts a slave's log at a fork. The model sets all of a tail aside that was given up, and resends none of it.
     pub fn leave_branch(&mut self, seeker: &Seeker<'_>, fork: usize, is_given_up: bool) -> Grounds {
         let mut tail = self.unit_mut(seeker.at, seeker.name).store.cut(fork);
         let master = self.stores(seeker).1;

@@ -50,6 +50,8 @@ pub struct Store {
     /// The note that the agent fences it.
     pub taken: Option<FenceNote>,
     pub rewind: Option<Rewind>,
+    /// The consumer's offset, as it last committed it to this master or was set by it.
+    pub offset: usize,
     /// Why the other member is known to have more.
     pub lacks: Option<Cause>,
     /// Messages of a lost branch that are kept and named.

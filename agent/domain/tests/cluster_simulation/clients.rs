@@ -216,6 +216,9 @@ impl World {
                 (cursor.offset, cursor.last) = (log.len(), log.last().copied());
             }
             cursor.timeline = unit.store.timeline();
+            if is_final {
+                self.unit_mut(at, group).store.offset = cursor.offset;
+            }
             self.clients.cursors.insert(group.to_owned(), cursor);
             if let Some(number) = skipped {
                 self.violate(format!("the consumer skips message {number} of {group} on {}", self.hosts[at].name));

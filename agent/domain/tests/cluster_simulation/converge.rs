@@ -217,6 +217,7 @@ impl World {
         let forks = QueueForks::from([(("T".to_owned(), 0), (order.fork / MESSAGE) as i64)]);
         let resets = order.resets(&present, &forks);
         resets.iter().for_each(|reset| cursor.offset = reset.offset as usize);
+        self.unit_mut(at, group).store.offset = cursor.offset;
         if resets.iter().any(|reset| reset.was_beyond) {
             self.event(at, "consumer rewound");
         }
