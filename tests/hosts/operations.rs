@@ -365,6 +365,9 @@ pub fn a_promoted_slave_stops_waiting_for_an_old_master_whose_host_is_replaced(l
     lab.vm("vm2").boot();
     bring_up_vm3(lab);
     clients.all_is_delivered(lab);
+    // Its brokers never start again, so their stores stay as the power loss left them.
+    lab.vm("vm2").shut_down();
+    lab.vms.retain(|vm| vm.name != "vm2");
 }
 
 pub fn the_replacement_of_a_running_host_survives_the_loss_of_that_host(lab: &mut Lab) {
