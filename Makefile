@@ -255,7 +255,9 @@ target/bench/%/rocketmq-agent:
 		cargo build --release --locked --target $(STATIC) --target-dir target --bin rocketmq-agent
 	mv $(@D)/tree/target/$(STATIC)/release/rocketmq-agent $@ && rm -rf $(@D)/tree
 
-bench: package-parts ## Measure the packaged agent: tests/bench/run.sh
+bench: setup ## Measure the packaged agent: tests/bench/run.sh
+	@tests/setup.sh static
+	packaging/build.sh
 	tests/bench/run.sh
 
 packaging-tools: ## Install what the packages are built and checked with; the first time some minutes

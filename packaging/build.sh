@@ -1,6 +1,7 @@
 #!/usr/bin/env bash
 # Builds the packages that are named (deb, rpm, tar) into target/packages, for ARCH=x86_64 or aarch64. Needs what
 # `tests/setup.sh packaging` installs, and for aarch64 `tests/setup.sh arm64`. Without a name it builds only the program.
+# With PACKAGE_PROGRAMS=--examples it builds the benchmark's programs instead, with the same libc and options.
 #
 # One commit gives the same bytes wherever and whenever it is built: times come from the commit, paths of this machine
 # are kept out of the program, and the packages are put together from a copy whose times and modes are set.
@@ -42,8 +43,8 @@ if [[ $profile == test ]]; then
     # With a test, crates have the features that the tests need, and none is compiled a second time.
     "${build[@]}" --profile test --locked --bin rocketmq-agent --test layering
 else
-    "${build[@]}" --profile "$profile" --locked --target "$target" --bin rocketmq-agent --config profile.dev.strip=true \
-        --config profile.dev.debug=false \
+    "${build[@]}" --profile "$profile" --locked --target "$target" "${PACKAGE_PROGRAMS:---bin=rocketmq-agent}" \
+        --config profile.dev.strip=true --config profile.dev.debug=false \
         --config "target.$target.rustflags = ['--remap-path-prefix=$cargo_home=cargo', '--remap-path-prefix=$root=.']"
 fi
 [[ $# -gt 0 ]] || exit 0

@@ -15,8 +15,9 @@ import urllib.request
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 WORK = pathlib.Path(os.environ["BENCH_WORK"])
-AGENT = pathlib.Path(os.environ.get("AGENT", ROOT / "target/x86_64-unknown-linux-musl/release/rocketmq-agent"))
-STANDIN = ROOT / "target/release/examples/standin"
+PROGRAMS = ROOT / "target/x86_64-unknown-linux-musl/release"
+AGENT = pathlib.Path(os.environ.get("AGENT", PROGRAMS / "rocketmq-agent"))
+STANDIN = PROGRAMS / "examples/standin"
 ZIP = ROOT / "target/rocketmq/rocketmq-all-5.5.0-bin-release.zip"
 # Below the ports that the kernel gives to outgoing connections, and away from those of the tests.
 PORT = int(os.environ.get("BENCH_PORT", "25000"))

@@ -14,8 +14,10 @@ here=$(cd "$(dirname "$0")" && pwd)
 root=$(cd "$here/../.." && pwd)
 all=(idle consumers pages http restart startup plan compare sync hosts)
 fail() { echo "bench: $*" >&2; exit 1; }
+build_examples() { PACKAGE_PROGRAMS=--examples "$root/packaging/build.sh" >&2; }
 
-agent=${AGENT:-$root/target/x86_64-unknown-linux-musl/release/rocketmq-agent}
+programs=$root/target/x86_64-unknown-linux-musl/release
+agent=${AGENT:-$programs/rocketmq-agent}
 [ -x "$agent" ] || fail "$agent is missing: run 'make bench'"
 declare -A needs=([idle]="python3 java" [consumers]="python3 java ss" [pages]="python3 java" [http]="python3 java nginx wrk" [restart]="python3" [startup]="python3 java" [plan]="python3" [compare]="python3" [sync]="python3 ss" [hosts]="systemd-nspawn debootstrap")
 [ $# -gt 0 ] || set -- "${all[@]}"
@@ -28,11 +30,10 @@ for section; do
   case $section in
     idle | pages | http | startup) "$root/tests/rocketmq/make-distribution.sh" 5.5.0 >&2 ;;
     consumers) make -C "$root" --no-print-directory target/rocketmq/client-5.5.0/Workload.class >&2 ;;
-    restart) (cd "$root" && cargo build --release --locked --quiet --example standin) ;;
     hosts) make -C "$root" --no-print-directory hosts-tools >&2 ;;
-    plan | compare) (cd "$root" && cargo build --release --locked --quiet --example "$section") ;;
+    restart | plan | compare) build_examples ;;
     sync)
-      (cd "$root" && cargo build --release --locked --quiet --example longpoll --example pullers)
+      build_examples
       "$here/tools.sh"
       ;;
   esac
@@ -44,7 +45,7 @@ trap 'rm -rf "$BENCH_WORK"' EXIT
 status=0
 for section; do
   case $section in
-    plan | compare) "$root/target/release/examples/$section" ;;
+    plan | compare) "$programs/examples/$section" ;;
     http) python3 "$here/load.py" ;;
     hosts) "$root/tests/hosts/run.sh" bench in-sync sends | tee /dev/stderr | sed -n 's/^ROW\t//p' ;;
     *) python3 "$here/$section.py" ;;

@@ -14,8 +14,8 @@ import time
 
 import lab
 
-LONGPOLL = lab.ROOT / "target/release/examples/longpoll"
-PULLERS = lab.ROOT / "target/release/examples/pullers"
+LONGPOLL = lab.PROGRAMS / "examples/longpoll"
+PULLERS = lab.PROGRAMS / "examples/pullers"
 CLUSTER = "bench"
 CONFIG_HOSTS = ["c1", "c2", "c3"]
 
