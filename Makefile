@@ -14,6 +14,8 @@ endif
 
 # Where rustup puts cargo: not yet in PATH in the shell that ran `make setup`.
 export PATH := $(or $(CARGO_HOME),$(HOME)/.cargo)/bin:$(PATH)
+# The compiler is faster with huge pages. Many kernels give them only if its allocator asks.
+export MALLOC_CONF ?= thp:always,metadata_thp:always
 
 # The RocketMQ versions that the tests run against: the oldest and newest of 4.x that are met, and the newest.
 VERSIONS := 4.7.0 4.9.4 5.5.0
