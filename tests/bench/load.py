@@ -45,6 +45,7 @@ def first_answers(address, path, pids):
         return re.search(rb'"at":(\d+)', ask("/v1/host"))[1]
     used = []
     for _ in range(SNAPSHOTS):
+        connection.close()  # The agent limits the age of a connection. The next request opens another.
         last = looked_at()
         lab.until("new snapshot", lambda: looked_at() != last)
         time.sleep(0.02)  # What it took to publish is over.

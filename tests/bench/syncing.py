@@ -17,6 +17,7 @@ import lab
 LONGPOLL = lab.PROGRAMS / "examples/longpoll"
 PULLERS = lab.PROGRAMS / "examples/pullers"
 CLUSTER = "bench"
+SECRET = os.urandom(32).hex()
 CONFIG_HOSTS = ["c1", "c2", "c3"]
 
 
@@ -137,7 +138,7 @@ class Agents(Programs):
             (folder / "cluster.toml").write_text(self.file)
             if secret:
                 (folder / "secret").touch(0o600)
-                (folder / "secret").write_text("5e" * 32)
+                (folder / "secret").write_text(SECRET)
             (folder / "agent.toml").write_text(
                 f'host = "{host}"\ncluster_file = "{folder}/cluster.toml"\nstate_dir = "{folder}/state"\n'
                 f'listen = "{self.address[host]}:{lab.PORT + 77}"\nsync_listen = "{self.address[host]}:9878"\n'
