@@ -17,7 +17,11 @@ use rocketmq_agent_domain::{
     language::{Language, Text},
     rocketmq::{catalogue, javas, releases},
 };
-use std::{collections::BTreeSet, fs, path::Path};
+use std::{
+    collections::{BTreeMap, BTreeSet},
+    fs,
+    path::Path,
+};
 
 fn root() -> &'static Path {
     Path::new(env!("CARGO_MANIFEST_DIR"))
@@ -143,10 +147,12 @@ fn the_page_of_releases_has_what_check_warns_of() {
     is_page("releases.md", &text);
 }
 
-/// Returns the help of every command and of those below it.
+/// Returns the help of every command and of those below it. Only the first has the options that all take.
 fn command_line(command: &mut clap::Command, before: &str) -> String {
     let name = format!("{before}{}", command.get_name());
-    let mut text = format!("\n## `{name}`\n\n```text\n{}\n```\n", command.render_help().to_string().trim_end());
+    let is_repeated = |it: &clap::Arg| !before.is_empty() && (it.is_global_set() || it.get_id() == "help");
+    let help = command.clone().mut_args(|it| if is_repeated(&it) { it.hide(true) } else { it }).render_help();
+    let mut text = format!("\n## `{name}`\n\n```text\n{}\n```\n", help.to_string().trim_end());
     for below in command.get_subcommands_mut().filter(|it| !it.is_hide_set() && it.get_name() != "help") {
         text += &command_line(below, &format!("{name} "));
     }
@@ -157,8 +163,9 @@ fn command_line(command: &mut clap::Command, before: &str) -> String {
 fn the_page_of_options_is_what_help_prints() {
     let mut command = rocketmq_agent::cli::command().term_width(100);
     command.build();
-    let head = "# Every command with its options\n\n[Commands](commands.md) lists them by need. This page is generated from the code\n\
-                (`cargo test --test documents`).\n";
+    let head = "# Every command with its options\n\n[Commands](commands.md) lists them by need. \
+                Every command also takes `--config`, `--cluster`, `--lang` and `--help`.\n\
+                This page is generated from the code (`cargo test --test documents`).\n";
     is_page("options.md", &(head.to_owned() + &command_line(&mut command, "")));
 }
 
@@ -169,7 +176,7 @@ fn the_page_of_javas_is_what_the_code_accepts_and_what_was_tried() {
 
 fn reasons() -> String {
     let is_english = Language::current() == Language::English;
-    let (mut text, why, next) = match Language::current() {
+    let (mut text, why, next, each) = match Language::current() {
         Language::English => (
             "# Reasons and rules, id by id\n\n[简体中文](reasons.zh-CN.md)\n\n\
              The ids that `status`, `/readyz?verbose`, `/metrics`, the log and `check` use.\n\n\
@@ -182,6 +189,7 @@ fn reasons() -> String {
                 .to_owned(),
             "*Why it matters:* ",
             " *Next:* ",
+            "For each of the following: ",
         ),
         Language::Chinese => (
             "# 原因和规则，逐个说明\n\n[English](reasons.md)\n\n\
@@ -195,14 +203,22 @@ fn reasons() -> String {
                 .to_owned(),
             "*为什么要紧：*",
             "*怎么办：*",
+            "对以下每一项：",
         ),
     };
     for chapter in &meaning::CHAPTERS {
         text += &format!("\n## {}\n\n", chapter.title);
+        let blank = if is_english { " " } else { "" };
+        let advice = |it: &meaning::Meaning| format!("{}{next}{}", it.matters, it.act);
+        let mut shared = BTreeMap::<String, String>::new();
         for it in chapter.meanings {
-            let blank = if is_english { " " } else { "" };
-            text += &format!("- **`{}`** {}{blank}{why}{}{next}{}\n", it.id, it.means, it.matters, it.act);
+            let entry = format!("- **`{}`** {}", it.id, it.means);
+            match chapter.meanings.iter().any(|other| other.id != it.id && advice(other) == advice(it)) {
+                true => *shared.entry(advice(it)).or_default() += &format!("{entry}\n"),
+                false => text += &format!("{entry}{blank}{why}{}\n", advice(it)),
+            }
         }
+        text.extend(shared.iter().map(|(advice, entries)| format!("\n{each}{advice}\n\n{entries}")));
     }
     text
 }
