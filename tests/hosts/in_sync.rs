@@ -22,6 +22,15 @@ const MEASURED: [(&str, &str); 4] =
 /// A JVM of this age has finished its start, and leaves the cores to the one that is measured.
 const WARM: Duration = Duration::from_secs(20);
 
+/// Returns the hosts to measure. `RELEASE` gives them the package of a released commit.
+pub fn lab() -> Lab {
+    let lab = Lab::new("bookworm", "5.5.0", "2m-2s-sync", &["vm1", "vm2"]).without_shortcuts();
+    match std::env::var("RELEASE") {
+        Ok(commit) => lab.of_release(&commit),
+        Err(_) => lab,
+    }
+}
+
 /// Returns whether all NameServers know all four brokers, and each slave has reported to its master that it lacks nothing.
 fn is_in_sync(lab: &Lab) -> bool {
     let knows_all = |namesrv: &SocketAddr| {

@@ -137,7 +137,7 @@ fn bench() -> Vec<Suite<Lab>> {
         },
         Suite {
             name: "in-sync",
-            lab: || Lab::new("bookworm", "5.5.0", "2m-2s-sync", &["vm1", "vm2"]).without_shortcuts(),
+            lab: in_sync::lab,
             claims: claims![Lab:
                 bring_up::the_package_and_one_file_bring_up_four_brokers_in_sync,
                 in_sync::starts_and_kills_beside_units_written_by_hand,
