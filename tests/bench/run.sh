@@ -2,7 +2,7 @@
 # Measures the packaged program and prints one table: what, how much, what it is held against, the ratio, the
 # target. It judges nothing: it fails only where it could not measure. `make bench` builds the agent first.
 #
-#   run.sh                  everything, about an hour
+#   run.sh                  everything, about two hours
 #   run.sh idle http …      only these: idle consumers pages http restart startup plan compare sync hosts
 #
 # AGENT       the agent to measure (default: the static program of the packages)
