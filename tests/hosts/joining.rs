@@ -103,7 +103,8 @@ pub fn installed_hosts_become_a_cluster(lab: &mut Lab) {
 /// Types `init` and `join`, with the lab's file in between.
 pub fn hosts_become_a_cluster(lab: &Lab) {
     let command = init(lab);
-    assert!(lab.vms[0].read(FILE).contains("restart = \"auto\""));
+    // The `init` of de5c657e leaves restarts to a person.
+    assert!(lab.release.is_some() || lab.vms[0].read(FILE).contains("restart = \"auto\""));
     lab.vms[0].copy_in(&lab.cluster_file(), FILE);
     join(lab, &command);
 }

@@ -29,7 +29,7 @@ pub struct Lab {
     debian: String,
     pub mode: String,
     /// The package that the hosts get, if it is not the one of this tree.
-    release: Option<PathBuf>,
+    pub release: Option<PathBuf>,
     cluster: RunningCluster,
 }
 

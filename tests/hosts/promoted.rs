@@ -35,7 +35,11 @@ pub fn a_promoted_slave_has_every_acknowledged_message_of_a_lost_master(lab: &mu
 
     lab.without("vm2", |lab| {
         let refused = promote(lab, "vm1", &[]);
-        assert!(refused.contains("Use --accept-loss to give up the messages that only it has"), "{refused}");
+        let advice = match lab.release {
+            Some(_) => "--accept-loss says that its messages may be given up",
+            None => "Use --accept-loss to give up the messages that only it has",
+        };
+        assert!(refused.contains(advice), "{refused}");
         let said = promote(lab, "vm1", &["--accept-loss"]);
         assert!(said.contains("broker-b: vm1 is its master"), "{said}");
         lab.until_reason("vm1", GROUP, "promoted");

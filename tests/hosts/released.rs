@@ -18,8 +18,10 @@ pub fn a_cluster_of_de5c657e_is_upgraded_under_load_and_no_broker_restarts(lab: 
     promoted::a_master_that_returns_after_a_promotion_follows_and_keeps_what_only_it_had(lab);
     let mut clients = Workload::start(lab, "released");
     let timelines = |lab: &Lab| MEMBERS.map(|(host, group)| lab.instance(host, group).unwrap().timeline);
-    let before = (lab.pids(), timelines(lab), set_aside(lab));
-    assert!(!before.2.is_empty(), "no message was set aside");
+    let before = (lab.pids(), set_aside(lab));
+    assert!(!before.1.is_empty(), "no message was set aside");
+    // de5c657e reports only the timelines of slaves.
+    assert_eq!(timelines(lab), [None, None, Some(1), Some(2)]);
     for vm in &lab.vms {
         vm.copy_in(&package(), "root/rocketmq-agent.deb");
         vm.ok(&["dpkg", "-i", "/root/rocketmq-agent.deb"]);
@@ -29,7 +31,8 @@ pub fn a_cluster_of_de5c657e_is_upgraded_under_load_and_no_broker_restarts(lab: 
     never(Duration::from_secs(30), "the cluster is not ready", || !lab.cluster("vm1").is_ok_and(|it| it.ready));
     let verdict = clients.all_is_delivered(lab);
     assert!(verdict.failed.is_empty(), "{:?}", verdict.failed);
-    assert_eq!((lab.pids(), timelines(lab), set_aside(lab)), before);
+    assert_eq!((lab.pids(), set_aside(lab)), before);
+    assert_eq!(timelines(lab), [None, Some(2), Some(1), Some(2)]);
     lab.until_reason("vm2", GROUPS[1], "tail-set-aside");
     says_that_its_brokers_are_exposed(lab);
     never_switches_a_master(lab, &mut clients);
