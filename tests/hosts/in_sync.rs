@@ -3,6 +3,7 @@
 
 use crate::{
     bench::{INSTANCES, everywhere, median, number, row, write_by_hand},
+    campaign::variable,
     commit_logs::GROUPS,
     lab::Lab,
     one_file::{FILE, apply_with, share_a_secret},
@@ -25,9 +26,9 @@ const WARM: Duration = Duration::from_secs(20);
 /// Returns the hosts to measure. `RELEASE` gives them the package of a released commit.
 pub fn lab() -> Lab {
     let lab = Lab::new("bookworm", "5.5.0", "2m-2s-sync", &["vm1", "vm2"]).without_shortcuts();
-    match std::env::var("RELEASE") {
-        Ok(commit) => lab.of_release(&commit),
-        Err(_) => lab,
+    match variable("RELEASE") {
+        Some(commit) => lab.of_release(&commit),
+        None => lab,
     }
 }
 
