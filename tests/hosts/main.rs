@@ -93,6 +93,7 @@ fn suites() -> Vec<Suite<Lab>> {
                 operations::a_drained_host_serves_by_one_command_when_the_other_is_lost,
                 faults::a_full_disk_is_named_and_clears,
                 one_file::with_one_secret_and_a_witness_three_hosts_keep_one_file,
+                one_file::the_journal_names_an_order_its_outcome_and_its_reason,
                 boundary::boundary_floods_of_connections_keep_no_change_out,
                 one_file::a_host_that_loses_its_power_in_the_middle_of_its_apply_catches_up,
                 one_file::a_lost_majority_is_left_behind_and_returns,

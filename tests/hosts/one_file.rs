@@ -81,6 +81,12 @@ pub fn with_one_secret_and_a_witness_three_hosts_keep_one_file(lab: &mut Lab) {
     assert_eq!(lab.pids(), before);
 }
 
+pub fn the_journal_names_an_order_its_outcome_and_its_reason(lab: &mut Lab) {
+    let said = lab.vm("vm1").ok(&["journalctl", "--no-pager", "-u", "rocketmq-agent"]);
+    let orders: Vec<&str> = said.lines().filter(|line| line.contains("why not")).collect();
+    assert!(orders.iter().any(|line| line.contains("apply ") && line.contains("generation")), "{orders:#?}");
+}
+
 /// The host loses power during its change. The change is committed everywhere or nowhere, and the other hosts can
 /// continue.
 pub fn a_host_that_loses_its_power_in_the_middle_of_its_apply_catches_up(lab: &mut Lab) {

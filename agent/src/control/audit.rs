@@ -88,7 +88,9 @@ impl Audit {
     /// Adds a line. A full disk must not keep a person from stopping a broker, so an error is only logged.
     pub fn note(&self, line: Line) {
         let (verb, what, uid, author) = (&line.verb, &line.what, line.who.uid, &line.author);
-        info!(uid, %author, message = %line.message, "{verb} {what}: {}", line.outcome);
+        // A field named `message` would replace the text in `journalctl`.
+        let reason = if line.message.is_empty() { String::new() } else { format!(" ({})", line.message) };
+        info!(uid, %author, "{verb} {what}: {}{reason}", line.outcome);
         let _turn = self.turn.lock().unwrap_or_else(PoisonError::into_inner);
         if let Err(error) = self.append(&line) {
             warn!("{} cannot be written: {error}", self.file.path().display());
