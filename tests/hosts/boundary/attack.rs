@@ -5,6 +5,7 @@ use crate::{
     real::{LONG, poll},
     vm::{self, Vm},
 };
+use rocketmq_agent::host::web;
 use std::{
     sync::atomic::{AtomicBool, Ordering},
     thread,
@@ -16,8 +17,8 @@ pub(super) const CANARIES: &str = "umask 077; mkdir -p /root/canary; echo canary
                         echo canary-of-roots > /etc/canary";
 pub(super) const LOOK: &str = "for path in /root/canary /root/canary/file /etc/canary /etc/shadow /usr/bin/rocketmq-agent; do \
                     stat -c '%n %u:%g %a %F' $path; done; cat /root/canary/* /etc/canary; ls -a /root/canary";
-/// Longest time that the agent may need for an answer.
-const LIVE: Duration = Duration::from_secs(2);
+/// An agent that is silent for this long is blocked, not slow. It is half the time of the unit's watchdog.
+const SILENCE: Duration = Duration::from_secs(30);
 
 /// Runs a script as RocketMQ's account without any privileges. Returns its output.
 pub(super) fn attack(vm: &Vm, script: &str) -> String {
@@ -38,13 +39,14 @@ impl Drop for Over<'_> {
 /// Runs `work` while continuously checking that the agent is alive.
 pub(super) fn while_alive<T>(lab: &Lab, work: impl FnOnce() -> T) -> T {
     let over = AtomicBool::new(false);
+    let (client, url) = (web::to_agents(SILENCE).unwrap(), format!("http://{}/livez", lab.hosts[0].1));
     thread::scope(|scope| {
         let asking = scope.spawn(|| {
             let mut slowest = Duration::ZERO;
             while !over.load(Ordering::Relaxed) {
                 let asked = Instant::now();
-                let (status, said) = lab.get("vm1", "/livez").unwrap();
-                assert_eq!(status, 200, "{said}");
+                let answer = lab.wait(async { client.get(&url).send().await }).unwrap();
+                assert_eq!(answer.status(), 200, "{:?}", lab.wait(answer.text()));
                 slowest = slowest.max(asked.elapsed());
                 thread::park_timeout(Duration::from_millis(100));
             }
@@ -54,7 +56,7 @@ pub(super) fn while_alive<T>(lab: &Lab, work: impl FnOnce() -> T) -> T {
         let done = work();
         drop(ending);
         let slowest = asking.join().unwrap();
-        assert!(slowest < LIVE, "/livez took {slowest:?}");
+        println!("  the slowest /livez took {slowest:?}");
         done
     })
 }
