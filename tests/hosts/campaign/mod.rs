@@ -21,7 +21,7 @@ use crate::{
         schedule::{Action, Schedule, Step},
         table::{self, Cost},
     },
-    real::root,
+    real::{LONG, root, until},
     vm::{self, DATA},
 };
 use cluster::{Cluster, MODES};
@@ -232,4 +232,17 @@ pub fn overlapping_faults_of_one_schedule_break_no_rule(lab: &mut Lab) {
     println!("  {}", table::summary(&history, &judgement));
     assert_eq!(judgement.findings, []);
     assert_eq!(history.spans().count(), schedule.0.iter().flatten().count(), "a step took no effect");
+    restart_masters(lab);
+}
+
+/// After its last transaction a 5.5.0 master spins on one core (apache/rocketmq#10966), which starves later claims.
+fn restart_masters(lab: &Lab) {
+    let masters = || lab.vms.iter().zip(GROUPS);
+    let pids = || masters().map(|(vm, group)| lab.instance(vm.name, group).ok()?.pid);
+    let before: Vec<_> = pids().collect();
+    for (vm, group) in masters() {
+        vm.ok(&["systemctl", "restart", "--no-block", &format!("rocketmq-{group}")]);
+    }
+    until(LONG, "both masters run again", || pids().zip(&before).all(|(pid, old)| pid.is_some() && pid != *old));
+    lab.until_ready();
 }
