@@ -45,9 +45,8 @@ fn reports(lab: &Lab) -> Option<Vec<HostReport>> {
 pub fn follow(lab: &Lab, mut seen: impl FnMut(&[HostReport])) -> Vec<String> {
     let began = Instant::now();
     let (mut pids, mut moved): (BTreeMap<String, u32>, Vec<String>) = Default::default();
-    loop {
-        assert!(began.elapsed() < ROLL_OUT, "not over; so far {moved:?}: {:?}", waits(lab));
-        let Some(hosts) = reports(lab) else { continue };
+    poll(ROLL_OUT, "the roll-out ends", || {
+        let hosts = reports(lab).ok_or("an agent does not answer")?;
         let all = || hosts.iter().flat_map(|host| host.instances.iter().map(move |it| (&host.host, it)));
         for (host, it) in all() {
             let (name, Some(pid)) = (format!("{host}/{}", it.instance), it.pid) else { continue };
@@ -63,10 +62,10 @@ pub fn follow(lab: &Lab, mut seen: impl FnMut(&[HostReport])) -> Vec<String> {
         assert!(down.len() <= 1, "two at once: {down:?}");
         seen(&hosts);
         if all().all(|(_, it)| !it.restart_pending && it.rollout.is_none()) && hosts.iter().all(|host| host.ready) {
-            return moved;
+            return Ok(moved.clone());
         }
-        std::thread::yield_now();
-    }
+        Err(format!("so far {moved:?}: {:?}", waits(&hosts)))
+    })
 }
 
 /// Whether the instance is in its own turn. A master that is only drained for its slave is not.
@@ -74,8 +73,7 @@ pub fn is_moving(it: &InstanceReport) -> bool {
     it.rollout.as_ref().is_some_and(|turn| turn.verb != Verb::Lend && turn.phase.is_in_flight())
 }
 
-fn waits(lab: &Lab) -> Vec<String> {
-    let hosts = reports(lab).unwrap_or_default();
+fn waits(hosts: &[HostReport]) -> Vec<String> {
     let all = hosts.iter().flat_map(|host| host.instances.iter().map(move |it| (host, it)));
     all.filter_map(|(host, it)| Some(format!("{}/{}: {:?}", host.host, it.instance, it.rollout.as_ref()?))).collect()
 }
