@@ -15,7 +15,7 @@ mod world;
 
 use std::path::{Path, PathBuf};
 
-const RELEASES: [&str; 2] = ["8194ca7", "de5c657e"];
+const RELEASES: [&str; 3] = ["8194ca7", "de5c657e", "42e761c6"];
 
 fn root() -> &'static Path {
     Path::new(env!("CARGO_MANIFEST_DIR"))

@@ -73,7 +73,11 @@ TOML
   fi
 done
 on vm1 secret new
-for host in vm1 vm2; do on $host run >/srv/$host.log 2>&1 & done
+agents=()
+for host in vm1 vm2; do
+  "$program" --config /srv/$host/agent.toml run >/srv/$host.log 2>&1 &
+  agents+=($!)
+done
 ready
 on vm1 smoke --count 10
 { cat /srv/cluster.toml && printf '\n# 订单\n'; } >/srv/next.toml
@@ -95,5 +99,13 @@ wait_until test -s /srv/vm1/state/rollout.json
 rm -rf "$into" && mkdir -p "$into"
 tar -C /srv -c --exclude={dist,store,logs,tmp,conf,config-copies,master-tables,namesrv,console.log,'*.lock'} \
   vm{1,2}/{agent.toml,state,rocketmq} | tar -x -C "$into" --no-same-owner
+if has operation; then
+  # A master that starts without the other host notes a branch and a rewind.
+  kill "${agents[@]}" && wait "${agents[@]}"
+  rm -r /srv/vm1/state/admission
+  on vm1 run >/srv/vm1.log 2>&1 &
+  wait_until test -s /srv/vm1/rocketmq/broker-a/notes/branches.json
+  tar -C /srv -c vm1/rocketmq/broker-a/notes/{branches,rewind}.json | tar -x -C "$into" --no-same-owner
+fi
 find "$into" -type d -empty -delete
 chmod -R u=rwX,go=rX "$into"

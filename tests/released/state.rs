@@ -11,7 +11,13 @@ use rocketmq_agent::{
     sync::ledger::{GENERATIONS, Ledger},
 };
 use rocketmq_agent_domain::{
-    explain::notice::NotifiedState, health::report::Event, language::in_both, observed::StoreMark, rollout::Record,
+    admission::{branch::Branches, rewind::Rewind},
+    explain::notice::NotifiedState,
+    health::report::Event,
+    language::in_both,
+    observed::StoreMark,
+    rollout::Record,
+    scrub,
     vocabulary::Timestamp,
 };
 use serde::{Serialize, de::DeserializeOwned};
@@ -45,9 +51,14 @@ fn reread<T: Serialize + DeserializeOwned>(text: &str) -> Value {
     json(serde_json::from_str::<T>(text).unwrap())
 }
 
+/// Leaves out the checksums, which a unit test of the scrub reads.
+fn texts(folder: &Path) -> impl Iterator<Item = std::path::PathBuf> {
+    files(folder).into_iter().filter(|path| !path.parent().unwrap().ends_with("log-sums"))
+}
+
 /// Copies a host's files into a folder, as if it had not booted since. Only paths of its own and the boot change.
 fn restored(from: &Path, host: &str, to: &Path) -> Settings {
-    for path in files(from) {
+    for path in texts(from) {
         let (copy, mut text) = (to.join(path.strip_prefix(from).unwrap()), fs::read_to_string(&path).unwrap());
         let is_permit = path.extension().is_some_and(|it| it == "permit");
         if is_permit || path.ends_with("agent.toml") {
@@ -58,7 +69,7 @@ fn restored(from: &Path, host: &str, to: &Path) -> Settings {
             text = text.replace(permit["boot"].as_str().unwrap(), &process::boot_id().unwrap());
             if let Some(log) = permit["commit_log"].as_str().map(Path::new) {
                 fs::create_dir_all(log).unwrap();
-                fs::write(log.join("0".repeat(20)), [1; 64]).unwrap();
+                fs::write(log.join("0".repeat(20)), [1; 4096]).unwrap();
             }
         }
         fs::create_dir_all(copy.parent().unwrap()).unwrap();
@@ -78,6 +89,7 @@ fn open(settings: &Settings, path: &Path) -> String {
     let lines = || text.lines().map(|line| serde_json::from_str::<Value>(line).unwrap()).collect();
     let kind = match folder {
         "run" => folder,
+        "notes" => stem.rsplit('.').next().unwrap(),
         "ledger" | "admission" => name.rsplit('.').next().unwrap(),
         _ => name,
     };
@@ -100,10 +112,18 @@ fn open(settings: &Settings, path: &Path) -> String {
         }
         "permit" => {
             let mut stored = whole();
-            stored.as_object_mut().unwrap().retain(|key, _| !["boot", "commit_log"].contains(&key.as_str()));
+            stored
+                .as_object_mut()
+                .unwrap()
+                .retain(|key, _| !["boot", "commit_log", "file_size"].contains(&key.as_str()));
             (stored, json(Admission::embedded(settings).permit(&stem.parse().unwrap())))
         }
         "store-owner.json" => (whole(), reread::<StoreMark>(&text)),
+        "reached" => (whole(), reread::<u64>(&text)),
+        "branches" => (whole(), reread::<Branches>(&text)),
+        "rewind" => (whole(), reread::<Rewind>(&text)),
+        "scrub" => (whole(), reread::<scrub::Record>(&text)),
+        "drained" => (json(&text), json("")),
         "rollout.json" => (whole(), reread::<Record>(&text)),
         "notified.json" => (whole(), reread::<BTreeMap<String, NotifiedState>>(&text)),
         "audit.log" => (lines(), json(Audit::new(state).lines().unwrap())),
@@ -150,13 +170,18 @@ fn every_file_that_a_release_stored_opens_whole() {
         for host in ["vm1", "vm2"] {
             let (from, folder) = (fixture(release, "state").join(host), tempfile::tempdir().unwrap());
             let settings = restored(&from, host, folder.path());
-            for path in files(&from) {
+            for path in texts(&from) {
                 kinds.insert(open(&settings, &folder.path().join(path.strip_prefix(&from).unwrap())));
             }
         }
         let of_all = ["applied.json", "audit.log", "entry", "rollout.json", "run", "store-owner.json", "vote"];
         let later =
             ["events.log", "notified.json", "permit", "trends.json"].into_iter().filter(|_| release != "8194ca7");
-        of_all.into_iter().chain(later).for_each(|kind| assert!(kinds.contains(kind), "{release} has no {kind}"));
+        let notes = ["branches", "reached", "rewind", "scrub"].into_iter().filter(|_| release == "42e761c6");
+        of_all
+            .into_iter()
+            .chain(later)
+            .chain(notes)
+            .for_each(|kind| assert!(kinds.contains(kind), "{release} has no {kind}"));
     }
 }

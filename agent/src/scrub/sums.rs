@@ -97,3 +97,14 @@ impl Sums {
         }
     }
 }
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_checksums_of_42e761c6_open_whole() {
+        let home = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/fixtures/released/42e761c6/state/vm1/rocketmq/broker-a");
+        assert_eq!(Sums::new(Path::new(home)).of(&(0..SPAN)), [(0..1480, 0xf2e5e390)]);
+    }
+}
