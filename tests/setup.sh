@@ -172,7 +172,7 @@ java8() {
 
 hosts() {
     local missing=() pair
-    for pair in systemd-nspawn:systemd-container debootstrap:debootstrap ip:iproute2 mkfs.ext4:e2fsprogs \
+    for pair in systemd-nspawn:systemd-container debootstrap:debootstrap ip:iproute2 nft:nftables mkfs.ext4:e2fsprogs \
         nsenter:util-linux; do
         PATH=$PATH:/usr/sbin:/sbin have "${pair%%:*}" || missing+=("${pair#*:}")
     done

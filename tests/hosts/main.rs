@@ -7,6 +7,7 @@
 
 mod acting;
 mod adoption;
+mod aged;
 mod alone;
 mod bench;
 mod boundary;
@@ -153,6 +154,7 @@ fn bench() -> Vec<Suite<Lab>> {
 /// Suites that take too long for `make test`.
 fn more() -> Vec<Suite<Lab>> {
     [
+        aged::suites,
         failover::suites,
         incident::suites,
         longer::stories,

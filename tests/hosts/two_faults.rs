@@ -17,6 +17,7 @@ macro_rules! suite {
         }
     };
 }
+pub(crate) use suite;
 
 fn readme() -> Lab {
     Lab::of_the_readme("5.5.0", "2m-2s-sync")

@@ -1,0 +1,79 @@
+//! Tests that a new copy disturbs nobody: on a full disk, over a slow link, and behind retention.
+
+use super::past::{GROUP, create, expire, grow, is_acknowledged, master, send, until_members_agree};
+use crate::{
+    commit_logs::{Log, logs_agree},
+    lab::Lab,
+    members::{key_of, never},
+    operations::ok,
+    real::{LONG, until},
+    vm::{DATA, Vm, run},
+};
+use std::time::Duration;
+
+fn fill_to(vm: &Vm, percent: u64) {
+    let disk = rustix::fs::statvfs(vm.path(DATA)).unwrap();
+    let used = disk.f_blocks - disk.f_bfree;
+    let more = ((used + disk.f_bavail) * percent / 100 - used) * disk.f_frsize;
+    vm.ok(&["fallocate", "--length", &more.to_string(), &format!("/{DATA}/ballast")]);
+}
+
+fn nft(vm: &Vm, rules: &str) {
+    run("ip", &["netns", "exec", &vm.namespace(), "nft", rules]);
+}
+
+/// The slave also lacks its master's oldest files, and the resync brings them.
+pub fn a_resync_on_a_disk_at_75_percent_deletes_no_message(lab: &mut Lab) {
+    let unread = [GROUP, "broker-b"].map(|group| {
+        create(lab, group, "Backlog");
+        let bodies = send(lab, group, "Backlog", group, 50);
+        grow(lab, group, 30);
+        bodies
+    });
+    expire(lab, "vm2");
+    grow(lab, GROUP, 260);
+    fill_to(lab.host("vm2"), 75);
+    println!("{}", ok(lab.host("vm2"), &format!("resync {GROUP} --yes")));
+    lab.until_ready();
+    let starts = || [GROUP, "broker-b"].map(|group| Log::new(lab, "vm2", group).start());
+    let watched = std::panic::catch_unwind(std::panic::AssertUnwindSafe(|| {
+        never(Duration::from_secs(25), "a broker on that disk lacks its first file", || starts() != [Some(0); 2]);
+    }));
+    lab.host("vm2").ok(&["rm", &format!("/{DATA}/ballast")]);
+    assert!(watched.is_ok(), "{:?}", starts());
+    until_members_agree(lab, "Backlog");
+    logs_agree(lab, GROUP, ["vm1", "vm2"]);
+    lab.receive_all("Backlog", "BacklogReader", &unread.concat());
+}
+
+pub fn a_long_copy_stops_no_master(lab: &mut Lab) {
+    grow(lab, GROUP, 100);
+    let (vm1, vm2, broker) = (lab.host("vm1"), lab.host("vm2"), master(lab, GROUP));
+    let limit = "tcp sport 10912 limit rate over 500 kbytes/second drop";
+    nft(vm1, &format!("table ip slow {{ chain out {{ type filter hook output priority 0; {limit}; }}; }}"));
+    let empty =
+        format!("systemctl stop rocketmq-{GROUP} && rm -r /{DATA}/{GROUP}/store/* && systemctl start rocketmq-{GROUP}");
+    vm2.ok(&["sh", "-c", &empty]);
+    println!("{}", lab.until_reason("vm2", GROUP, "lagging"));
+    // A send that waits in vain takes 3 s.
+    let sends: Vec<bool> = (0..30).map(|_| is_acknowledged(lab, &broker, "Warm", "meanwhile".to_owned())).collect();
+    let (flush, lag) = (key_of(lab, "vm1", GROUP, "flushDiskType"), lab.instance("vm2", GROUP).unwrap().lag);
+    nft(vm1, "delete table ip slow");
+    assert_eq!(sends[10..], [true; 20]);
+    assert!(flush.as_deref() == Some("SYNC_FLUSH") && lag.is_some_and(|lag| lag.0 > 20 << 20), "{flush:?} {lag:?}");
+    until(LONG, "the master waits for its slave again", || {
+        key_of(lab, "vm1", GROUP, "inSyncReplicas").as_deref() == Some("2")
+    });
+    lab.until_ready();
+}
+
+pub fn a_slave_that_was_stopped_past_the_retention_heals_by_itself(lab: &mut Lab) {
+    ok(lab.host("vm2"), &format!("stop {GROUP} --now"));
+    grow(lab, GROUP, 40);
+    expire(lab, "vm1");
+    lab.host("vm2").ok(&["systemctl", "start", &format!("rocketmq-{GROUP}")]);
+    let start = |host| Log::new(lab, host, GROUP).start();
+    until(LONG, "the slave copies again", || start("vm2") == start("vm1"));
+    lab.until_ready();
+    logs_agree(lab, GROUP, ["vm1", "vm2"]);
+}

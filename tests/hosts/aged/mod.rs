@@ -1,0 +1,80 @@
+//! Tests clusters with a past: retention has run, disks are full, and somebody has used `mqadmin`.
+//!
+//! Log files have 8 MiB and retention runs in every hour, so a file that is dated back goes within a minute.
+//! `RELEASE=COMMIT` runs the claims on a released package.
+
+mod copies;
+mod past;
+pub mod queues;
+mod rewinds;
+
+use crate::{
+    bring_up,
+    campaign::variable,
+    failover, joining,
+    lab::Lab,
+    real::runner::{Suite, claims},
+    two_faults::suite,
+};
+
+fn aged(lab: Lab) -> Lab {
+    let hours: Vec<String> = (0..24).map(|hour| format!("{hour:02}")).collect();
+    let lab = lab.with_key(&format!("mappedFileSizeCommitLog = 8388608\ndeleteWhen = \"{}\"", hours.join(";")));
+    match variable("RELEASE") {
+        Some(commit) => lab.of_release(&commit),
+        None => lab,
+    }
+}
+
+fn readme(version: &'static str) -> Lab {
+    aged(Lab::of_the_readme(version, "2m-2s-sync"))
+}
+
+fn with_small_disks(lab: Lab) -> Lab {
+    lab.vms.iter().for_each(|vm| vm.disk.replace(2 << 30));
+    lab
+}
+
+pub fn suites() -> Vec<Suite<Lab>> {
+    vec![
+        suite!(
+            "aged",
+            readme("5.5.0"),
+            queues::a_switchover_keeps_the_messages_of_a_topic_that_was_made_again,
+            queues::a_quiet_queue_keeps_its_end_in_a_resync_and_two_switchovers,
+            queues::no_switchover_leaves_unread_messages_behind,
+        ),
+        suite!(
+            "aged-4.9.4",
+            readme("4.9.4"),
+            queues::a_quiet_queue_keeps_its_end_in_a_resync_and_two_switchovers,
+            queues::no_switchover_leaves_unread_messages_behind,
+        ),
+        Suite {
+            name: "aged-elected",
+            lab: || aged(Lab::with_defaults("5.5.0", "controller", &["vm1", "vm2", "vm3"])),
+            claims: claims![Lab:
+                failover::init_sets_up_two_hosts_and_a_witness,
+                queues::a_switchover_keeps_the_messages_of_a_topic_that_was_made_again,
+                queues::a_quiet_queue_keeps_its_end_in_a_resync_and_two_switchovers,
+                queues::no_switchover_leaves_unread_messages_behind,
+                bring_up::stopping_the_hosts_leaves_no_abort_file,
+            ],
+        },
+        suite!(
+            "aged-42e761c6",
+            readme("5.5.0").of_release("42e761c6"),
+            queues::messages_that_an_earlier_switchover_hid_arrive_after_the_upgrade,
+            queues::a_deleted_topic_leaves_the_slave_without_a_restart,
+            queues::a_topic_that_outgrew_its_old_end_heals_under_load,
+        ),
+        suite!(
+            "full",
+            with_small_disks(readme("5.5.0")),
+            copies::a_resync_on_a_disk_at_75_percent_deletes_no_message,
+            copies::a_long_copy_stops_no_master,
+            copies::a_slave_that_was_stopped_past_the_retention_heals_by_itself,
+        ),
+        suite!("late-agent", readme("5.5.0"), rewinds::an_agent_that_starts_late_replays_nothing_unasked),
+    ]
+}

@@ -1,0 +1,101 @@
+//! Tests that members agree queue by queue, and that no change of master loses what a consumer could read.
+
+use super::past::{
+    GROUP, create, delete, delivers, expire, grow, master, queue, send, slave_host, until_members_agree,
+};
+use crate::{
+    lab::{Lab, package},
+    operations::ok,
+    real::{LONG, Sender, until},
+    vm,
+};
+
+fn switch_over(lab: &Lab) {
+    let heir = slave_host(lab);
+    println!("{}", ok(&lab.vms[0], &format!("group switchover {GROUP} --yes")));
+    lab.until_ready();
+    assert_eq!(lab.master_of(GROUP), heir);
+}
+
+/// Fills a topic, deletes it, and makes it again with so many messages. Returns those.
+fn make_again(lab: &Lab, topic: &str, count: usize) -> Vec<String> {
+    create(lab, GROUP, topic);
+    send(lab, GROUP, topic, "old", 100);
+    delete(lab, topic);
+    create(lab, GROUP, topic);
+    send(lab, GROUP, topic, "new", count)
+}
+
+pub fn a_switchover_keeps_the_messages_of_a_topic_that_was_made_again(lab: &mut Lab) {
+    let new = make_again(lab, "Again", 30);
+    switch_over(lab);
+    delivers(lab, "Again", "AgainReader", &new);
+}
+
+pub fn a_quiet_queue_keeps_its_end_in_a_resync_and_two_switchovers(lab: &mut Lab) {
+    create(lab, GROUP, "Idle");
+    lab.receive_all("Idle", "IdleReader", &send(lab, GROUP, "Idle", "old", 100));
+    grow(lab, GROUP, 30);
+    ["vm1", "vm2"].into_iter().for_each(|host| expire(lab, host));
+    ok(lab.host(slave_host(lab)), &format!("resync {GROUP} --yes"));
+    lab.until_ready();
+    switch_over(lab);
+    let new = send(lab, GROUP, "Idle", "new", 20);
+    switch_over(lab);
+    delivers(lab, "Idle", "IdleReader", &new);
+}
+
+pub fn no_switchover_leaves_unread_messages_behind(lab: &mut Lab) {
+    create(lab, GROUP, "Late");
+    lab.receive_all("Late", "LateReader", &send(lab, GROUP, "Late", "read", 10));
+    let unread = send(lab, GROUP, "Late", "unread", 70);
+    grow(lab, GROUP, 30);
+    expire(lab, slave_host(lab));
+    let switchover = |how| lab.vms[0].exec(&["rocketmq-agent", "group", "switchover", GROUP, how]);
+    let refusal = switchover("--yes");
+    println!("{}", vm::text(&refusal));
+    assert!(refusal.status.code() == Some(1) && vm::text(&refusal).contains("LateReader of Late: 70"));
+    lab.receive_all("Late", "LateReader", &unread);
+    let preview = switchover("--dry-run");
+    assert_eq!(preview.status.code(), Some(3), "{}", vm::text(&preview));
+}
+
+/// After the switchover of 42e761c6, the master is the member with the wrong queue.
+pub fn messages_that_an_earlier_switchover_hid_arrive_after_the_upgrade(lab: &mut Lab) {
+    let new = make_again(lab, "Hidden", 30);
+    switch_over(lab);
+    let readable = queue(lab, lab.master_of(GROUP), "Hidden").unwrap();
+    assert_eq!(readable.iter().filter(|(_, body)| new.contains(body)).count(), 1);
+    let later = send(lab, GROUP, "Hidden", "later", 5);
+    for vm in &lab.vms {
+        vm.copy_in(&package(), "root/rocketmq-agent.deb");
+        vm.ok(&["dpkg", "-i", "/root/rocketmq-agent.deb"]);
+    }
+    lab.until_ready();
+    println!("{}", lab.until_reason(slave_host(lab), GROUP, "queues-differ"));
+    lab.receive_all("Hidden", "HiddenReader", &[new, later].concat());
+    until_members_agree(lab, "Hidden");
+    lab.until_ready();
+}
+
+pub fn a_deleted_topic_leaves_the_slave_without_a_restart(lab: &mut Lab) {
+    let (pids, slave) = (lab.pids(), lab.broker(slave_host(lab), GROUP));
+    let end = || lab.wait(slave.max_offset("Gone", 0)).unwrap();
+    make_again(lab, "Gone", 0);
+    until(LONG, "the slave has dropped the queue", || end() == 0);
+    send(lab, GROUP, "Gone", "new", 30);
+    until(LONG, "the slave counts as its master does", || end() == 30);
+    assert_eq!((lab.wait(master(lab, GROUP).max_offset("Gone", 0)).unwrap(), lab.pids()), (30, pids));
+}
+
+/// Both queues have the same end then.
+pub fn a_topic_that_outgrew_its_old_end_heals_under_load(lab: &mut Lab) {
+    lab.create_topic("Beside");
+    lab.warm_up("Beside");
+    let sender = Sender::start_with_defaults(lab, "Beside", "beside", 30);
+    let new = make_again(lab, "Outgrown", 150);
+    until_members_agree(lab, "Outgrown");
+    lab.until_ready();
+    delivers(lab, "Outgrown", "OutgrownReader", &new);
+    lab.receive_all("Beside", "BesideReader", &sender.stop_all_acknowledged());
+}
