@@ -61,6 +61,7 @@ emulator=()
 [[ $arch == "$(uname -m)" ]] || emulator=("qemu-$arch-static")
 rm -rf target/manual
 "${emulator[@]}" "$program" --lang en manual target/manual
+packaging/moved.sh target/manual/moved
 
 stage=$out/stage
 rm -rf "$stage"

@@ -112,7 +112,7 @@ fn every_script_of_the_packages_is_known_here() {
 #[test]
 fn no_asset_is_missing_in_the_tree() {
     for source in deb().values() {
-        // These files are built: the program, and the output of its command `manual`.
+        // These files are built: the program, the output of its command `manual`, and the moved pages.
         if source.starts_with("target/") {
             continue;
         }
@@ -160,6 +160,12 @@ fn the_packages_have_all_pages_for_users_and_no_others() {
         }
     }
     assert_eq!(shipped_manual(), for_users);
+}
+
+#[test]
+fn the_packages_have_the_moved_pages() {
+    assert!(read("packaging/build.sh").contains("\npackaging/moved.sh target/manual/moved\n"));
+    assert_eq!(deb()["usr/share/doc/rocketmq-agent/docs/*.md"], "target/manual/moved/*.md");
 }
 
 #[test]

@@ -1,6 +1,6 @@
 //! The pages that people write: their links, paths, commands and cluster files are real, and translations are in step.
 
-use crate::{paths::is_pointer, root};
+use crate::root;
 use clap::{Command, CommandFactory, error::ErrorKind};
 use rocketmq_agent::{cli::Arguments, config::cluster::Cluster};
 use std::{
@@ -51,8 +51,14 @@ fn anchor(heading: &str) -> String {
     kept.collect::<String>().to_lowercase().replace(' ', "-")
 }
 
+/// Returns the targets of the relative links in a text.
+pub fn links(text: &str) -> impl Iterator<Item = &str> {
+    let links = text.split("](").skip(1).filter_map(|rest| rest.split_once(')')).map(|(link, _)| link);
+    links.filter(|link| !link.contains("://"))
+}
+
 /// Returns what is wrong with a relative link.
-fn broken(page: &Path, link: &str) -> Option<&'static str> {
+pub fn broken(page: &Path, link: &str) -> Option<&'static str> {
     let (path, fragment) = link.split_once('#').unwrap_or((link, ""));
     let target = if path.is_empty() { page.to_owned() } else { page.parent().unwrap().join(path) };
     if !target.exists() {
@@ -71,8 +77,7 @@ fn every_link_and_path_in_the_pages_leads_somewhere() {
     for page in pages() {
         let name = page.strip_prefix(root()).unwrap().display().to_string();
         let (text, _) = text_and_code(&read(&page));
-        let links = text.split("](").skip(1).filter_map(|rest| rest.split_once(')')).map(|(link, _)| link);
-        for link in links.filter(|link| !link.contains("://")) {
+        for link in links(&text) {
             wrong.extend(broken(&page, link).map(|why| format!("{name}: {link}: {why}")));
         }
         for word in code_words(&text) {
@@ -91,7 +96,7 @@ fn the_book_has_every_page() {
     let summary = read(&root().join("docs/SUMMARY.md"));
     let docs = root().join("docs");
     let pages = pages().into_iter().filter_map(|page| Some(page.strip_prefix(&docs).ok()?.display().to_string()));
-    let pages = pages.filter(|page| page != "SUMMARY.md" && !is_pointer(&format!("docs/{page}")));
+    let pages = pages.filter(|page| page != "SUMMARY.md");
     let missing: Vec<String> = pages.filter(|page| !summary.contains(&format!("({page})"))).collect();
     assert!(missing.is_empty(), "{missing:?}");
 }

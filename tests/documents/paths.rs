@@ -1,11 +1,11 @@
 //! The `docs/…` paths in messages, sample files and comments lead to pages.
 
-use crate::{root, texts};
-use std::collections::BTreeSet;
+use crate::{pages, root, texts};
+use std::{collections::BTreeSet, fs, process::Command};
 
-/// The pages that the messages, help texts and sample files of released versions name. Users' hosts keep such texts,
-/// so these paths must stay. `tests/packaging.rs` checks that the packages have every page directly in `docs`.
-const RELEASED: [&str; 17] = [
+/// The former pages that the messages, help texts and sample files of released versions name. Users' hosts keep such
+/// texts, so `packaging/moved.sh` writes these paths into the packages.
+const MOVED: [&str; 17] = [
     "docs/acl.md",
     "docs/cluster-file.md",
     "docs/config-sync.md",
@@ -24,11 +24,6 @@ const RELEASED: [&str; 17] = [
     "docs/tls.md",
     "docs/topics.md",
 ];
-
-/// Returns whether a page, named from the root of the repository, only points to its new place.
-pub fn is_pointer(page: &str) -> bool {
-    RELEASED.contains(&page)
-}
 
 /// Returns the text of all files that go into the program or the packages.
 fn product() -> String {
@@ -49,7 +44,8 @@ fn named(line: &str) -> Vec<String> {
 fn every_page_that_the_product_names_exists() {
     let paths: BTreeSet<String> = product().lines().flat_map(named).collect();
     assert!(paths.len() > 15, "does this test still find the paths? {paths:?}");
-    let missing: Vec<&String> = paths.iter().filter(|path| !root().join(path).is_file()).collect();
+    let exists = |path: &str| root().join(path).is_file() || MOVED.contains(&path);
+    let missing: Vec<&String> = paths.iter().filter(|path| !exists(path)).collect();
     assert!(missing.is_empty(), "{missing:?}");
 }
 
@@ -63,7 +59,15 @@ fn messages_name_only_pages_that_the_packages_have() {
 }
 
 #[test]
-fn every_page_that_a_released_version_names_exists() {
-    let missing: Vec<&str> = RELEASED.into_iter().filter(|path| !root().join(path).is_file()).collect();
-    assert!(missing.is_empty(), "{missing:?}");
+fn every_moved_page_is_written_and_leads_to_its_new_place() {
+    let folder = tempfile::tempdir().unwrap();
+    let status = Command::new(root().join("packaging/moved.sh")).arg(folder.path().join("docs")).status();
+    assert!(status.unwrap().success());
+    for path in MOVED {
+        let text = fs::read_to_string(folder.path().join(path)).unwrap_or_default();
+        assert!(pages::links(&text).count() > 0, "{path} is missing, or has no link");
+        for link in pages::links(&text) {
+            assert_eq!(pages::broken(&root().join(path), link), None, "{path}: {link}");
+        }
+    }
 }
