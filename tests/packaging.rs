@@ -120,17 +120,13 @@ fn no_asset_is_missing_in_the_tree() {
     }
 }
 
-/// Returns the files that the source of an asset names. It is a file, `FOLDER/*ENDING` or `FOLDER/[a-z]*ENDING`.
+/// Returns the files that the source of an asset names. It is a file or `FOLDER/*ENDING`.
 fn files_of(source: &str) -> Vec<PathBuf> {
-    let Some((before, ending)) = source.split_once('*') else {
+    let Some((folder, ending)) = source.split_once('*') else {
         let path = root().join(source);
         return if path.is_file() { vec![path] } else { Vec::new() };
     };
-    let (folder, first) = before.rsplit_once('/').unwrap();
-    let fits = |path: &PathBuf| {
-        let name = path.file_name().unwrap().to_str().unwrap();
-        name.ends_with(ending) && (first.is_empty() || name.starts_with(|c: char| c.is_ascii_lowercase()))
-    };
+    let fits = |path: &PathBuf| path.to_str().unwrap().ends_with(ending);
     fs::read_dir(root().join(folder)).unwrap().map(|entry| entry.unwrap().path()).filter(fits).collect()
 }
 

@@ -1,4 +1,4 @@
-//! The figures of each episode, and docs/guarantees.md.
+//! The figures of each episode, and docs/internals/campaign-results.md.
 
 use super::{
     Judgement,
@@ -24,6 +24,12 @@ pub struct Cost {
     pub acknowledged: usize,
     pub lost: usize,
     pub skipped: usize,
+    /// Messages that only a set-aside file has.
+    #[serde(default)]
+    pub set_aside: usize,
+    /// The masters could not be read at the end of the run, so its losses are unknown.
+    #[serde(default)]
+    pub is_unread: bool,
     pub duplicates: usize,
     /// Of the synchronous sender.
     pub failed: usize,
@@ -82,6 +88,8 @@ pub fn costs(history: &History, Judgement { delivery, findings }: &Judgement, ru
             acknowledged: times.len() - 2,
             lost: fates(&[Fate::Lost, Fate::LostAsStated]),
             skipped: fates(&[Fate::Skipped]),
+            set_aside: fates(&[Fate::SetAside]),
+            is_unread: history.stored.is_none(),
             duplicates: delivery.duplicates.iter().filter(|at| is_its(at)).count(),
             failed: sends.iter().filter(|it| it.has_failed() && it.is("sync")).count(),
             seconds_without_sends: times.windows(2).map(|pair| (pair[1] - pair[0]) / 1000).max().unwrap_or_default(),
@@ -91,20 +99,28 @@ pub fn costs(history: &History, Judgement { delivery, findings }: &Judgement, ru
             ..run.clone()
         }
     };
-    // Without the masters' messages, losses are unknown.
-    let is_measured = |(_, it): &(usize, &Episode)| !it.spans.is_empty() && history.stored.is_some();
-    history.episodes.iter().enumerate().filter(is_measured).map(cost).collect()
+    let counts = |it: &Cost| !it.steps.is_empty() || it.findings + it.lost + it.skipped + it.set_aside > 0;
+    history.episodes.iter().enumerate().map(cost).filter(counts).collect()
 }
 
-/// Returns the worst figures of some episodes, and what a person had to do in any of them.
-fn worst(costs: &[&Cost]) -> [String; 6] {
+/// Returns the sum of a figure that is known only if the masters were read.
+fn total(costs: &[&Cost], figure: fn(&Cost) -> usize) -> String {
+    let known: usize = costs.iter().filter(|it| !it.is_unread).map(|it| figure(it)).sum();
+    match costs.iter().filter(|it| it.is_unread).count() {
+        0 => known.to_string(),
+        unread => format!("{known}, unknown in {unread} of {} episodes", costs.len()),
+    }
+}
+
+/// Returns the total losses of some episodes, their other figures at the worst, and what a person had to do.
+fn cells(costs: &[&Cost]) -> [String; 6] {
     let most = |figure: fn(&Cost) -> usize| costs.iter().map(|it| figure(it)).max().unwrap_or_default().to_string();
     let commands: BTreeSet<String> = costs.iter().flat_map(|it| &it.commands).map(|it| format!("`{it}`")).collect();
     let stuck = costs.iter().any(|it| it.is_stuck).then(|| "repair by hand".to_owned());
     let person = commands.into_iter().chain(stuck).collect::<Vec<_>>().join(", ");
     [
-        most(|it| it.lost),
-        most(|it| it.skipped),
+        total(costs, |it| it.lost),
+        total(costs, |it| it.skipped),
         most(|it| it.duplicates),
         most(|it| it.failed),
         most(|it| it.seconds_without_sends as usize),
@@ -112,42 +128,69 @@ fn worst(costs: &[&Cost]) -> [String; 6] {
     ]
 }
 
-fn of_cluster(cluster: &str, costs: &[&Cost]) -> String {
-    let mut rows = BTreeMap::<(bool, &str), [Vec<&Cost>; 2]>::new();
+/// Returns a table with a row for each kind of episode.
+fn table(costs: &[&Cost]) -> String {
+    let mut rows = BTreeMap::<(bool, &str), Vec<&Cost>>::new();
     for cost in costs {
-        let name = if let [step] = &cost.steps[..] { step } else { SEVERAL };
-        rows.entry((name == SEVERAL, name)).or_default()[usize::from(cost.is_by_hand)].push(cost);
-    }
-    let has_hands = costs.iter().any(|it| it.is_by_hand);
-    let own: Vec<&&Cost> = costs.iter().filter(|it| !it.is_by_hand).collect();
-    let sum = |figure: fn(&Cost) -> usize| own.iter().map(|it| figure(it)).sum::<usize>();
-    let commits = own.iter().map(|it| it.commit.as_str()).collect::<BTreeSet<_>>().into_iter().collect::<Vec<_>>();
-    let mut text = format!(
-        "\n## {cluster}\n\nMinutes: {}. Faults: {}. Acknowledged: {}. Findings: {}. Commit: {}.\n\n\
-         | fault | times | lost | skipped | duplicates | failed sends | seconds without sends | a person must type |{}\n\
-         |---|---|---|---|---|---|---|---|{}\n",
-        sum(|it| it.seconds as usize) / 60,
-        sum(|it| it.faults),
-        sum(|it| it.acknowledged),
-        sum(|it| it.findings),
-        commits.join(", "),
-        if has_hands { " hand-written units |" } else { "" },
-        if has_hands { "---|" } else { "" },
-    );
-    for ((_, name), [own, hands]) in rows.iter().filter(|(_, [own, _])| !own.is_empty()) {
-        text += &format!("| {name} | {} | {} |", own.len(), worst(own).join(" | "));
-        text += &match has_hands {
-            true if hands.is_empty() => " not run |\n".to_owned(),
-            true => format!(" {} |\n", worst(hands).join(" · ")),
-            false => "\n".to_owned(),
+        let name = match &cost.steps[..] {
+            [] => "no fault",
+            [step] => step,
+            _ => SEVERAL,
         };
+        rows.entry((name == SEVERAL, name)).or_default().push(cost);
+    }
+    let mut text = String::from(
+        "| fault | times | lost | skipped | duplicates | failed sends | seconds without sends | a person must type |\n\
+         |---|---|---|---|---|---|---|---|\n",
+    );
+    for ((_, name), costs) in rows {
+        text += &format!("| {name} | {} | {} |\n", costs.len(), cells(&costs).join(" | "));
     }
     text
 }
 
-/// Returns a table for each cluster that has episodes.
+/// Returns the totals and the table of one cluster.
+fn section(heading: &str, costs: &[&Cost]) -> String {
+    let sum = |figure: fn(&Cost) -> usize| costs.iter().map(|it| figure(it)).sum::<usize>();
+    let commits = costs.iter().map(|it| it.commit.as_str()).collect::<BTreeSet<_>>().into_iter().collect::<Vec<_>>();
+    // Hand-written units promise nothing.
+    let is_judged = costs.iter().any(|it| !it.is_by_hand);
+    format!(
+        "\n## {heading}\n\nMinutes: {}. Faults: {}. Acknowledged: {}. Lost: {}. Set aside: {}. {}Commit: {}.\n\n{}",
+        sum(|it| it.seconds as usize) / 60,
+        sum(|it| it.faults),
+        sum(|it| it.acknowledged),
+        total(costs, |it| it.lost),
+        total(costs, |it| it.set_aside),
+        if is_judged { format!("Findings: {}. ", sum(|it| it.findings)) } else { String::new() },
+        commits.join(", "),
+        table(costs),
+    )
+}
+
+/// Returns a section for each cluster that has episodes. Hand-written units count as a cluster of their own.
 pub fn tables(costs: &[Cost]) -> String {
-    let mut clusters = BTreeMap::<&str, Vec<&Cost>>::new();
-    costs.iter().for_each(|cost| clusters.entry(&cost.cluster).or_default().push(cost));
-    clusters.iter().map(|(cluster, costs)| of_cluster(cluster, costs)).collect()
+    let mut clusters = BTreeMap::<String, Vec<&Cost>>::new();
+    for cost in costs {
+        let units = if cost.is_by_hand { ", hand-written units" } else { "" };
+        clusters.entry(format!("{}{units}", cost.cluster)).or_default().push(cost);
+    }
+    clusters.iter().map(|(heading, costs)| section(heading, costs)).collect()
+}
+
+#[test]
+fn losses_add_up_apart_from_those_of_hand_written_units() {
+    let cost = |lost, is_by_hand| Cost { steps: vec!["blackout".into()], lost, is_by_hand, ..Cost::default() };
+    let text = tables(&[cost(3, false), cost(4, false), cost(50, true)]);
+    let (own, by_hand) = text.split_once("hand-written units").unwrap();
+    assert!(own.contains("Lost: 7.") && own.contains("| blackout | 2 | 7 |"), "{own}");
+    assert!(by_hand.contains("| blackout | 1 | 50 |"), "{by_hand}");
+}
+
+#[test]
+fn a_stuck_run_counts_although_its_masters_were_not_read() {
+    let history = History::parse("1000 EPISODE\n2000 BEGIN power-loss vm1\n9000 STUCK waits").unwrap();
+    let judgement = super::judge(&history, super::delivery::Promise::TwoHostsOrOneDisk);
+    let text = tables(&costs(&history, &judgement, &Cost::default()));
+    assert!(text.contains("Lost: 0, unknown in 1 of 1 episodes.") && text.contains("Findings: 1."), "{text}");
 }

@@ -211,7 +211,7 @@ pub fn write_guarantees() -> ExitCode {
         eprintln!("campaign: target/campaign has no run; start one with `make campaign`");
         return ExitCode::from(2);
     }
-    let path = root().join("docs/guarantees.md");
+    let path = root().join("docs/internals/campaign-results.md");
     let page = fs::read_to_string(&path).unwrap();
     let (head, before) = page.split_once(TABLES).unwrap();
     let all = before.to_owned() + &table::tables(&costs);
