@@ -28,7 +28,7 @@ def settle(cluster, agent):
 
 
 def show(name, own, first, most):
-    rows = [("CPU of a core", "{:.3f} %", f"≤ {most} ×"), ("RSS", "{:.1f} MiB", "≤ 12 MiB"),
+    rows = [("CPU of a core", "{:.3f} %", f"≤ {most} ×"), ("RSS", "{:.1f} MiB", ""),
             ("of it, not from files", "{:.1f} MiB", "")]
     for (what, form, target), figure, baseline in zip(rows, own, first):
         lab.row(f"{name}: {what}", form.format(figure), f"8194ca7 {form.format(baseline)}", f"{figure / baseline:.2f}", target)

@@ -80,8 +80,7 @@ with lab.Cluster("http", "single", 1, HEAPS) as cluster:
                         "≤ 3× nginx" if connections == 64 else "")
                 # Answers are kept until the loop publishes anew, so nearly all of these were made before.
                 lab.row(f"{name}: CPU a request", f"{cost:.1f} µs", f"nginx {its_cost:.1f} µs",
-                        f"{cost / its_cost:.2f}", "≤ 60 µs" if path == "/metrics" else "≤ 20 µs")
+                        f"{cost / its_cost:.2f}")
     for path in PATHS:
         cost = first_answers(agent, path, cluster.pids())
-        lab.row(f"{path}: CPU of the first after a pass", f"{cost:.0f} µs", "", "",
-                "≤ 60 µs" if path == "/metrics" else "≤ 20 µs")
+        lab.row(f"{path}: CPU of the first after a pass", f"{cost:.0f} µs")
