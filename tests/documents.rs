@@ -110,6 +110,8 @@ fn java() -> String {
          - **tried**: with these options a NameServer and a master started, and messages were sent and read back. After a\n  \
          `kill -9` the master recovered its store, served messages again, and stopped cleanly.\n\
          - *expected*: not tried. All releases are compiled for Java 8.\n\n\
+         The releases were [assembled from their jars](tested.md). The NameServer and six more modules \
+         of 5.5.1 were those of 5.5.0.\n\n\
          This page is generated from the code (`cargo test --test documents`).\n\n| RocketMQ |",
     );
     text += &javas::RELEASES.map(|java| format!(" Java {java} |")).concat();
