@@ -134,6 +134,16 @@ fn java() -> String {
     text
 }
 
+/// The faults of RocketMQ that the manual names and `releases::faults` lacks.
+const WITHOUT_WARNING: &str = "
+## Problems without a warning
+
+These were seen in 5.5.0. Other releases may have them too.
+
+- after transactional messages, an idle master uses a whole core until it restarts (apache/rocketmq#10966)
+- a slave cannot copy consumer offsets, so the agent copies them (apache/rocketmq#10284); fixed in 5.5.1
+";
+
 #[test]
 fn the_page_of_releases_has_what_check_warns_of() {
     let mut text = "# Releases and their known problems\n\n`check`, `apply` and `doctor` warn of these. This page is generated from the code\n\
@@ -146,7 +156,7 @@ fn the_page_of_releases_has_what_check_warns_of() {
         let known = if lines.is_empty() { "The agent knows of none.\n".to_owned() } else { lines.concat() };
         text += &format!("\n## {release}\n\n{known}");
     }
-    is_page("releases.md", &text);
+    is_page("releases.md", &(text + WITHOUT_WARNING));
 }
 
 /// Returns the help of every command and of those below it. Only the first has the options that all take.
