@@ -5,6 +5,8 @@
 mod pages;
 #[path = "documents/paths.rs"]
 mod paths;
+#[path = "documents/translations.rs"]
+mod translations;
 
 use rocketmq_agent::{doctor::CHECKS, host::journal::message_id};
 use rocketmq_agent_domain::{

@@ -1,4 +1,4 @@
-//! The pages that people write: their links, paths, commands and cluster files are real, and translations are in step.
+//! The pages that people write: their links, paths, commands and cluster files are real.
 
 use crate::root;
 use clap::{Command, CommandFactory, error::ErrorKind};
@@ -8,12 +8,12 @@ use std::{
     path::{Path, PathBuf},
 };
 
-fn read(path: &Path) -> String {
+pub fn read(path: &Path) -> String {
     fs::read_to_string(path).unwrap()
 }
 
 /// Every page but CHANGELOG.md, which also names what is gone.
-fn pages() -> Vec<PathBuf> {
+pub fn pages() -> Vec<PathBuf> {
     let mut pages: Vec<PathBuf> =
         ["README.md", "README.zh-CN.md", "CONTRIBUTING.md", "SECURITY.md", "packaging/README.md"]
             .iter()
@@ -41,7 +41,7 @@ fn text_and_code(page: &str) -> (String, Vec<String>) {
 }
 
 /// Inline code: what stands in backticks.
-fn code_words(text: &str) -> impl Iterator<Item = &str> {
+pub fn code_words(text: &str) -> impl Iterator<Item = &str> {
     text.split('`').skip(1).step_by(2)
 }
 
@@ -176,47 +176,21 @@ fn every_cluster_file_in_the_pages_is_valid() {
     assert!(files >= 2, "{files}");
 }
 
-/// Returns the parts of a readme that must be the same in both languages: code blocks without comments, the first
-/// column of tables, and the number of headings.
-fn skeleton(readme: &str) -> Vec<String> {
-    let mut in_code = false;
-    let lines = readme.lines().filter_map(|line| {
-        if line.starts_with("```") {
-            in_code = !in_code;
-            return Some(line.to_owned());
-        }
-        let is_row = line.starts_with("| `");
-        match in_code {
-            true => Some(line.split(" # ").next().unwrap_or_default().trim_end().to_owned()),
-            false if line.starts_with("## ") => Some("##".to_owned()),
-            // The cell of a mode also contains its requirement.
-            false if is_row => {
-                line.split('|').nth(1).map(|cell| cell.split(['(', '（']).next().unwrap().trim().to_owned())
-            }
-            false => None,
-        }
-    });
-    lines.filter(|line| !line.is_empty()).collect()
-}
-
 #[test]
-fn the_chinese_readme_has_the_same_commands_paths_and_files() {
-    let skeleton = |name| skeleton(&read(&root().join(name)));
-    assert_eq!(skeleton("README.zh-CN.md"), skeleton("README.md"));
-}
-
-#[test]
-fn chinese_pages_have_the_commands_and_sections_of_the_english_ones() {
-    // The first cells of tables are translated in these pages.
-    let outline = |page: &Path| -> Vec<String> {
-        skeleton(&read(page)).into_iter().filter(|line| !line.starts_with('`')).collect()
+fn pages_for_users_name_a_commit_only_in_a_line_of_method() {
+    let is_hash = |word: &str| {
+        let has = |kind: fn(&u8) -> bool| word.as_bytes().iter().any(kind);
+        matches!(word.len(), 7..=12 | 40)
+            && word.bytes().all(|it| it.is_ascii_hexdigit())
+            && !word.eq_ignore_ascii_case("ed25519")
+            && has(u8::is_ascii_digit)
+            && has(u8::is_ascii_lowercase)
     };
-    let mut translated = 0;
-    for page in pages() {
-        let name = page.file_name().unwrap().to_str().unwrap();
-        let Some(stem) = name.strip_suffix(".zh-CN.md").filter(|stem| *stem != "README") else { continue };
-        translated += 1;
-        assert_eq!(outline(&page), outline(&page.with_file_name(format!("{stem}.md"))), "{}", page.display());
+    let exempt = ["docs/internals", "docs/decisions", "docs/reference/compatibility.md"].map(|it| root().join(it));
+    let all = pages().into_iter().chain([root().join("CHANGELOG.md")]);
+    for page in all.filter(|page| !exempt.iter().any(|it| page.starts_with(it))) {
+        for line in read(&page).lines().filter(|line| !line.starts_with("Method: ") && !line.starts_with("方法：")) {
+            assert!(!line.split(|c: char| !c.is_ascii_alphanumeric()).any(is_hash), "{}: {line}", page.display());
+        }
     }
-    assert!(translated >= 8, "{translated}");
 }
