@@ -237,19 +237,20 @@ pub fn boundary_an_earlier_agents_folders_are_taken_over_while_the_broker_runs(l
     let pid = vm.property("rocketmq-broker-a", "MainPID");
     let lock = vm.ok(&["stat", "-c", "%i", &format!("{home}/supervisor.lock")]);
     vm.ok(&["systemctl", "stop", "rocketmq-agent"]);
-    vm.ok(&["sh", "-c", &format!("chown -h 3000:3000 /{DATA} {home} {home}/supervisor.lock {home}/store-owner.json")]);
+    vm.ok(&["sh", "-c", &format!("mkdir -p {home}/notes {home}/log-sums && chown -R 3000:3000 /{DATA}")]);
     attack(
         vm,
         &format!(
-            "cd {home} && mv console.log logs/kept && ln -s /etc/canary console.log && ln -s /root/canary config-copies"
+            "cd {home} && mv console.log logs/kept && ln -s /etc/canary console.log && ln -s /root/canary config-copies \
+             && ln -sf /etc/canary log-sums/0 && ln -sf /etc/canary scrub.lock"
         ),
     );
     let before = vm.ok(&["sh", "-c", LOOK]);
     vm.ok(&["systemctl", "start", "rocketmq-agent"]);
     poll(LONG, "the folder is root's", || {
-        let names = "for name in . supervisor.lock store-owner.json conf; do stat -c %u $name; done; ls -d console.log";
-        let owner = vm::text(&vm.exec(&["sh", "-c", &format!("stat -c %u /{DATA}; cd {home}; {names}")]));
-        if owner.starts_with("0\n0\n0\n0\n0\n") && !owner.ends_with("\nconsole.log\n") { Ok(()) } else { Err(owner) }
+        let foreign = "-regex './\\(store\\|logs\\|tmp\\)' -prune -o \\( ! -user root -o -type l \\) -print";
+        let found = vm::text(&vm.exec(&["sh", "-c", &format!("stat -c %u /{DATA}; cd {home}; find . {foreign}")]));
+        if found == "0\n" { Ok(()) } else { Err(found) }
     });
     assert_eq!(vm.ok(&["stat", "-c", "%i", &format!("{home}/supervisor.lock")]), lock);
     assert_eq!(vm.property("rocketmq-broker-a", "MainPID"), pid, "it was restarted");

@@ -133,15 +133,7 @@ pub fn write_with(
 ) -> Result<(), FileError> {
     static COUNT: AtomicU64 = AtomicU64::new(0);
     let (above, name) = (folder_of(path), path.file_name().unwrap_or_default());
-    let folder = untrusted::folder(above).map_err(failed(Doing::CreateIn, above))?;
-    if accounts::is_root() && untrusted::is_open_to_account(&folder).map_err(failed(Doing::LookAtFolder, above))? {
-        let why = text!(
-            "user id {} can change this folder, and root writes nothing there",
-            "用户 id {} 能改动这个目录，所以 root 不在那里写任何东西",
-            accounts::ID
-        );
-        return Err(failed(Doing::CreateIn, above)(io::Error::other(why)));
-    }
+    let folder = own_folder(above)?;
     let temporary = format!("{TEMPORARY}{}-{}", std::process::id(), COUNT.fetch_add(1, Ordering::Relaxed));
     let done = fill_and_name(&folder, temporary.as_ref(), name, path, (mode, owner), fill);
     if done.is_err() {
@@ -204,6 +196,29 @@ pub fn size_of_folder(folder: &Path, budget: Budget) -> io::Result<u64> {
         Ok(())
     })?;
     Ok(bytes)
+}
+
+/// Opens a folder to write in it. Root refuses one that RocketMQ's account can change.
+fn own_folder(above: &Path) -> Result<OwnedFd, FileError> {
+    let folder = untrusted::folder(above).map_err(failed(Doing::CreateIn, above))?;
+    if accounts::is_root() && untrusted::is_open_to_account(&folder).map_err(failed(Doing::LookAtFolder, above))? {
+        let why = text!(
+            "user id {} can change this folder, and root writes nothing there",
+            "用户 id {} 能改动这个目录，所以 root 不在那里写任何东西",
+            accounts::ID
+        );
+        return Err(failed(Doing::CreateIn, above)(io::Error::other(why)));
+    }
+    Ok(folder)
+}
+
+/// Opens or creates a file that only this account may open, to write in place. It follows no link.
+pub fn open_private(path: &Path) -> Result<File, FileError> {
+    let (folder, mode) = (own_folder(folder_of(path))?, Mode::RUSR | Mode::WUSR);
+    let flags = OFlags::WRONLY | OFlags::CREATE | OFlags::NOFOLLOW | OFlags::NONBLOCK | OFlags::CLOEXEC;
+    let file = openat(&folder, path.file_name().unwrap_or_default(), flags, mode);
+    let file = file.and_then(|file| fchmod(&file, mode).map(|()| file));
+    file.map(File::from).map_err(|error| failed(Doing::Write, path)(error.into()))
 }
 
 #[cfg(test)]

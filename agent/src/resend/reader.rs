@@ -1,7 +1,7 @@
 //! Reads a set-aside file, one message at a time. The file is a sequence of records as a commit log has them.
 
 use super::ResendError;
-use crate::rocketmq::remoting::StoredMessage;
+use crate::{host::untrusted, rocketmq::remoting::StoredMessage};
 use bytes::Bytes;
 use rocketmq_agent_domain::{
     resend::Record,
@@ -58,7 +58,7 @@ impl Reader {
     /// # Errors
     /// The file cannot be opened.
     pub fn open(path: &Path) -> Result<Self, ResendError> {
-        let file = File::open(path).map_err(ResendError::unreadable(path))?;
+        let file = untrusted::file(path).map_err(ResendError::unreadable(path))?;
         Ok(Self { path: path.to_owned(), file: BufReader::new(file), count: 0 })
     }
 

@@ -6,7 +6,7 @@ use super::{
     master,
 };
 use crate::{
-    host::{clock, files::FileError},
+    host::{clock, files::FileError, untrusted},
     rocketmq::remoting::{Broker, OutgoingMessage, RemotingError, ResponseCode, SendStatus},
 };
 use futures_util::future::join_all;
@@ -17,7 +17,7 @@ use rocketmq_agent_domain::{
 };
 use std::{
     collections::BTreeSet,
-    fs::{File, TryLockError},
+    fs::TryLockError,
     io,
     path::{Path, PathBuf},
     time::{Duration, Instant},
@@ -92,7 +92,7 @@ pub struct Order {
 /// The attempt stopped. The journal has what was sent and the cause, and the next attempt continues there.
 pub async fn attempt(order: &Order, master: &Broker) -> Result<Progress, ResendError> {
     let unreadable = ResendError::unreadable(&order.file);
-    let lock = File::open(&order.file).map_err(&unreadable)?;
+    let lock = untrusted::file(&order.file).map_err(&unreadable)?;
     lock.try_lock().map_err(|error| match error {
         TryLockError::WouldBlock => ResendError::Locked,
         TryLockError::Error(error) => unreadable(error),

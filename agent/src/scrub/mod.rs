@@ -39,7 +39,6 @@ use rustix::fs::{FlockOperation, flock};
 use std::{
     fs::File,
     ops::Range,
-    os::unix::fs::OpenOptionsExt,
     sync::Arc,
     time::{Duration, Instant},
 };
@@ -123,9 +122,7 @@ impl Scrubber {
 
     /// Takes the lock of the log's scrub. Only root can open its file, so no broker can hold it.
     async fn lock(&self) -> anyhow::Result<File> {
-        let path = self.launch.directory.join("scrub.lock");
-        let file = File::options().write(true).create(true).truncate(false).mode(0o600).open(&path);
-        let file = file.map_err(files::failed(files::Doing::Write, &path))?;
+        let file = files::open_private(&self.launch.directory.join("scrub.lock"))?;
         loop {
             match flock(&file, FlockOperation::NonBlockingLockExclusive) {
                 Err(rustix::io::Errno::WOULDBLOCK) => sleep(PAUSE).await,

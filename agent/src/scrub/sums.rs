@@ -9,7 +9,7 @@ use rocketmq_agent_domain::rocketmq::commit_log::{checksum, chunks};
 use std::{
     fs,
     ops::Range,
-    os::unix::fs::{FileExt, OpenOptionsExt},
+    os::unix::fs::FileExt,
     path::{Path, PathBuf},
 };
 
@@ -78,8 +78,8 @@ impl Sums {
                 (u128::from(piece.start) << 64 | u128::from(piece.end - piece.start) << 32 | u128::from(*sum))
                     .to_be_bytes()
             };
+            let file = files::open_private(&path)?;
             let appended = || {
-                let file = fs::File::options().write(true).create(true).truncate(false).mode(0o600).open(&path)?;
                 let end = file.metadata()?.len() / RECORD as u64 * RECORD as u64;
                 file.write_all_at(&part.iter().flat_map(record).collect::<Vec<u8>>(), end)?;
                 file.sync_data()

@@ -27,9 +27,25 @@ const PIN: OFlags = OFlags::PATH.union(OFlags::NOFOLLOW).union(OFlags::CLOEXEC);
 const TIME: Duration = Duration::from_secs(60);
 
 /// The agent's own files in an instance's folder. systemd opens `console.log` as root.
-const FILES: [&str; 5] =
-    ["supervisor.lock", "store-owner.json", "offsets-carried.json", "console.log", "console.log.1"];
-const TREES: [&str; 2] = ["conf", "config-copies"];
+const FILES: [&str; 8] = [
+    "supervisor.lock",
+    "scrub.lock",
+    "store-owner.json",
+    "offsets-carried.json",
+    "new-master",
+    "drained",
+    "console.log",
+    "console.log.1",
+];
+/// The agent's own folders there, with their modes.
+const TREES: [(&str, u32); 6] = [
+    ("conf", 0o755),
+    ("notes", 0o755),
+    ("config-copies", 0o750),
+    ("master-tables", 0o750),
+    ("set-aside", 0o750),
+    ("log-sums", 0o700),
+];
 
 /// Returns whether a folder belongs to root and nobody else can change its entries.
 ///
@@ -49,8 +65,8 @@ fn is_roots(found: &Stat) -> bool {
 /// The folder cannot be inspected.
 pub fn owned_by_root(home: impl AsFd) -> io::Result<bool> {
     let home = home.as_fd();
-    for name in FILES.iter().chain(&TREES) {
-        match statat(home, *name, AtFlags::SYMLINK_NOFOLLOW) {
+    for name in FILES.into_iter().chain(TREES.map(|(name, _)| name)) {
+        match statat(home, name, AtFlags::SYMLINK_NOFOLLOW) {
             Ok(found) if found.st_uid != 0 => return Ok(false),
             Ok(_) | Err(Errno::NOENT) => {}
             Err(error) => return Err(error.into()),
@@ -85,11 +101,11 @@ pub fn take_home(home: impl AsFd) -> io::Result<()> {
     for name in FILES {
         take_file(home, &CString::new(name)?)?;
     }
-    for name in TREES {
+    for (name, mode) in TREES {
         match statat(home, name, AtFlags::SYMLINK_NOFOLLOW) {
             Ok(found) if kind(&found) == FileType::Directory => {
                 let own = resolve::folder_in(home, OsStr::new(name))?;
-                take_folder(&own, if name == "conf" { 0o755 } else { 0o750 })?;
+                take_folder(&own, mode)?;
                 seal_tree(&own)?;
             }
             Ok(found) if found.st_uid == 0 => {}
