@@ -1,6 +1,10 @@
 //! Asks the brokers what a step needs to know.
 
-use crate::rocketmq::{downgrade, unread};
+use crate::rocketmq::{
+    downgrade,
+    heir::{Succession, unknown},
+    unread,
+};
 use rocketmq_agent_domain::{
     language::Text,
     operations::step::Question,
@@ -20,6 +24,11 @@ pub(super) async fn answer(question: &Question, document: &Document, topology: &
             };
             found.map_or_else(|error| Some(unread::uncounted(group, &error)), |found| unread::in_words(group, &found))
         }
+        Question::Missing(next) => Succession { next, topology, placement }.missing().await.unwrap_or_else(unknown),
+        Question::Numbering(next) => match (Succession { next, topology, placement }) {
+            succession if succession.takes_queues().await => None,
+            succession => succession.misnumbered().await.unwrap_or_else(unknown),
+        },
         Question::Downgrade(text) => {
             let before = topology::read_with(text, &placement.addresses).ok()?;
             downgrade::obstacles(document, &before).await.into_iter().next()

@@ -5,15 +5,15 @@ use super::remoting::{Broker, RemotingError, RuntimeInfo, TOOLS_CONSUMER_GROUP};
 use std::collections::BTreeMap;
 
 /// The topic of delayed messages, with one queue per level (`ScheduleMessageService`, 4.5-5.5.0).
-const DELAYED: &str = "SCHEDULE_TOPIC_XXXX";
-const LEVELS: u32 = 18;
+pub(super) const DELAYED: &str = "SCHEDULE_TOPIC_XXXX";
+pub(super) const LEVELS: u32 = 18;
 /// The topic of messages with a time of their own (5.x). POP keeps its unacknowledged deliveries there too.
-const TIMER: &str = "rmq_sys_wheel_timer";
+pub(super) const TIMER: &str = "rmq_sys_wheel_timer";
 /// The topic of transactional messages, with one queue (`TransactionalMessageBridge`, 4.5-5.5.0).
 const HALF: &str = "RMQ_SYS_TRANS_HALF_TOPIC";
-const RETRY: &str = "%RETRY%";
+pub(super) const RETRY: &str = "%RETRY%";
 /// The start of the topic in which POP's checkpoints and acknowledgements arrive when they are due (`PopAckConstants`, 5.5.0).
-const REVIVE: &str = "rmq_sys_REVIVE_LOG_";
+pub(super) const REVIVE: &str = "rmq_sys_REVIVE_LOG_";
 
 /// Returns whether [`of`] counts a topic that also has consumer offsets.
 pub fn counts(topic: &str) -> bool {
@@ -56,10 +56,7 @@ pub fn timers(runtime: &RuntimeInfo) -> u64 {
 
 /// Returns the messages of a queue behind an offset. A queue has no offset until its first message was handled.
 async fn left(broker: &Broker, topic: &str, queue: u32, offset: Option<i64>) -> Result<u64, RemotingError> {
-    let from = match offset {
-        Some(offset) => offset,
-        None => broker.min_offset(topic, queue).await?.max(0),
-    };
+    let from = broker.min_offset(topic, queue).await?.max(offset.unwrap_or_default());
     Ok(u64::try_from(broker.max_offset(topic, queue).await?.saturating_sub(from)).unwrap_or_default())
 }
 

@@ -6,6 +6,7 @@ pub mod declared;
 pub mod distribution;
 pub mod downgrade;
 pub mod grpc;
+pub mod heir;
 pub mod masters;
 pub mod remoting;
 pub mod tables;

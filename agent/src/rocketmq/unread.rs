@@ -2,10 +2,16 @@
 
 use super::{
     acl, backlog,
-    remoting::{Broker, NameServer},
+    remoting::{Broker, NameServer, RemotingError},
 };
 use anyhow::bail;
+use futures_util::{StreamExt, TryStreamExt, stream};
 use rocketmq_agent_domain::{
+    admission::{
+        offsets::Offsets,
+        rewind::queues,
+        unread::{Backlog, Spans, backlogs},
+    },
     desired::namesrv_addresses,
     health::topics::is_of_users,
     language::Text,
@@ -18,7 +24,11 @@ use std::{
     time::Duration,
 };
 
-const TIMEOUT: Duration = Duration::from_secs(5);
+/// So many requests wait for their answers together.
+const AT_ONCE: usize = 16;
+/// The most queues of one topic that are asked for.
+const MOST_QUEUES: u32 = 1 << 16;
+pub(super) const TIMEOUT: Duration = Duration::from_secs(5);
 /// The most consumer groups that a message names.
 const NAMED: usize = 5;
 
@@ -41,7 +51,7 @@ pub fn in_words(group: &BrokerName, unread: &BTreeMap<String, u64>) -> Option<Te
 }
 
 /// Returns the sum with its largest parts, such as `5 (G: 3, H: 2)`; `None` if it is 0.
-fn counted(parts: &BTreeMap<String, u64>) -> Option<Text> {
+pub(super) fn counted(parts: &BTreeMap<String, u64>) -> Option<Text> {
     let total: u64 = parts.values().sum();
     let mut parts = Vec::from_iter(parts);
     parts.sort_by_key(|(_, count)| std::cmp::Reverse(**count));
@@ -59,27 +69,41 @@ pub async fn unread_on(
     placement: &Placement,
 ) -> anyhow::Result<BTreeMap<String, u64>> {
     let broker = master(group, topology, placement).await?;
-    let mut ends = BTreeMap::new();
-    let mut unread = BTreeMap::new();
-    for (entry, queues) in broker.consumer_offsets().await? {
-        let Some((topic, group)) = entry.split_once('@').filter(|(topic, _)| !backlog::counts(topic)) else { continue };
-        for (queue, offset) in queues {
-            let key = (topic.to_owned(), queue);
-            let end = match ends.get(&key) {
-                Some(end) => *end,
-                None => broker.max_offset(topic, queue).await?,
-            };
-            ends.insert(key, end);
-            if let Some(left) = u64::try_from(end - offset).ok().filter(|left| *left > 0) {
-                *unread.entry(group.to_owned()).or_insert(0) += left;
-            }
-        }
+    let mut unread = backlog::of(&broker).await?;
+    for Backlog { group, messages, .. } in backlogs_on(&broker).await? {
+        group.into_iter().for_each(|group| *unread.entry(group).or_default() += messages);
     }
-    unread.extend(backlog::of(&broker).await?);
     Ok(unread)
 }
 
-async fn master(group: &BrokerName, topology: &Topology, placement: &Placement) -> anyhow::Result<Broker> {
+async fn backlogs_on(broker: &Broker) -> Result<Vec<Backlog>, RemotingError> {
+    let offsets = broker.consumer_offsets().await?;
+    let mut all = queues_of(broker, &offsets).await?;
+    all.retain(|(topic, _)| !backlog::counts(topic));
+    Ok(backlogs(&spans(broker, all).await?, &offsets))
+}
+
+/// Returns the queues of a broker's topics, and all others in which a consumer has an offset.
+pub(super) async fn queues_of(broker: &Broker, offsets: &Offsets) -> Result<BTreeSet<(String, u32)>, RemotingError> {
+    let mut all: BTreeSet<_> = queues(offsets).map(|(topic, _, queue, _)| (topic.to_owned(), queue)).collect();
+    for (topic, config) in broker.topics().await? {
+        let count = config.read_queue_nums.max(config.write_queue_nums).min(MOST_QUEUES);
+        all.extend((0..count).map(|queue| (topic.clone(), queue)));
+    }
+    Ok(all)
+}
+
+/// Returns where these queues begin and end.
+pub(super) async fn spans(broker: &Broker, queues: BTreeSet<(String, u32)>) -> Result<Spans, RemotingError> {
+    let span = |(topic, queue): (String, u32)| async move {
+        let end = broker.max_offset(&topic, queue).await?;
+        let start = if end > 0 { broker.min_offset(&topic, queue).await?.max(0) } else { 0 };
+        Ok(((topic, queue), start..end))
+    };
+    stream::iter(queues).map(span).buffer_unordered(AT_ONCE).try_collect().await
+}
+
+pub(super) async fn master(group: &BrokerName, topology: &Topology, placement: &Placement) -> anyhow::Result<Broker> {
     let client = acl::client(topology, placement, TIMEOUT)?;
     for namesrv in namesrv_addresses(topology, placement, |host| host.address) {
         let info = NameServer::new(&client, namesrv.to_string(), TIMEOUT).cluster_info().await;
@@ -96,20 +120,7 @@ pub async fn never_read(
     topology: &Topology,
     placement: &Placement,
 ) -> anyhow::Result<BTreeMap<String, u64>> {
-    let broker = master(group, topology, placement).await?;
-    let offsets = broker.consumer_offsets().await?;
-    let read: BTreeSet<&str> = offsets.keys().filter_map(|entry| Some(entry.split_once('@')?.0)).collect();
-    let mut topics = broker.topics().await?;
-    topics.retain(|topic, _| {
-        !read.contains(topic.as_str()) && is_of_users(topic, topology.name.as_str(), std::iter::once(group.as_str()))
-    });
-    let mut found = BTreeMap::new();
-    for (topic, config) in topics {
-        let mut count = 0;
-        for queue in 0..config.write_queue_nums {
-            count += broker.max_offset(&topic, queue).await? - broker.min_offset(&topic, queue).await?;
-        }
-        found.extend(u64::try_from(count).ok().filter(|count| *count > 0).map(|count| (topic, count)));
-    }
-    Ok(found)
+    let mut all = backlogs_on(&master(group, topology, placement).await?).await?;
+    all.retain(|it| it.group.is_none() && is_of_users(&it.topic, topology.name.as_str(), [group.as_str()].into_iter()));
+    Ok(all.into_iter().map(|it| (it.topic, it.messages)).collect())
 }

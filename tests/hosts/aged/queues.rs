@@ -54,7 +54,7 @@ pub fn no_switchover_leaves_unread_messages_behind(lab: &mut Lab) {
     let switchover = |how| lab.vms[0].exec(&["rocketmq-agent", "group", "switchover", GROUP, how]);
     let refusal = switchover("--yes");
     println!("{}", vm::text(&refusal));
-    assert!(refusal.status.code() == Some(1) && vm::text(&refusal).contains("LateReader of Late: 70"));
+    assert!(refusal.status.code() == Some(1) && vm::text(&refusal).contains("Late@LateReader: 70"));
     lab.receive_all("Late", "LateReader", &unread);
     let preview = switchover("--dry-run");
     assert_eq!(preview.status.code(), Some(3), "{}", vm::text(&preview));

@@ -12,6 +12,7 @@ pub mod offsets;
 pub mod rewind;
 pub mod seat;
 pub mod silence;
+pub mod unread;
 
 use crate::{
     health,

@@ -39,6 +39,16 @@ findings! {
     OWN_TAIL: "operation-waits",
         "{host} may have messages of {group} that its master lacks", "let that slave start; `rocketmq-agent explain {group}` says what it waits for"
         => "{host} 上可能有 {group} 的主节点所没有的消息", "让那个从节点启动；`rocketmq-agent explain {group}` 会说明它在等什么";
+    HEIR_LACKS: "operation-waits",
+        "{host} lacks unread messages of {group}: {found}",
+        "let these consumers catch up, or run `rocketmq-agent resync {group}` on {host}"
+        => "{host} 缺少 {group} 的未读消息：{found}",
+        "让这些消费者赶上进度，或在 {host} 上运行 `rocketmq-agent resync {group}`";
+    HEIR_DIFFERS: "operation-waits",
+        "queues of {group} on {host} differ from the master's: {found}",
+        "`rocketmq-agent explain queues-differ` says how they are repaired"
+        => "{host} 上 {group} 的队列与主节点的不同：{found}",
+        "`rocketmq-agent explain queues-differ` 说明如何修复它们";
     STILL_MASTER: "operation-waits",
         "{host} has the master of {group}", "run `rocketmq-agent group switchover {group}`"
         => "{group} 的主节点在 {host} 上", "运行 `rocketmq-agent group switchover {group}`";

@@ -4,7 +4,7 @@
 use super::{
     drain, finding,
     membership::Operation,
-    step::{Edit, Facts, Memory, Order, Pause, Progress, Verb, in_turn, not_ready},
+    step::{Edit, Facts, Memory, Order, Pause, Progress, Question, Verb, in_turn, not_ready},
     tails,
 };
 use crate::{
@@ -13,20 +13,25 @@ use crate::{
     health::{
         drained::could_serve,
         fence::Fence,
-        report::InstanceReport,
+        report::{InstanceReport, in_words},
         sighting::Presence,
         turn::{self, Phase},
     },
+    messages::Finding,
     placement::{Placement, drained::Drained, lineage::hand_overs_from, timeline::Heirs},
     register::document::intent::{Aim, Move},
     vocabulary::{BrokerName, Cause, HostName, Role},
 };
+use std::{fmt::Display, time::Duration};
+
+/// A move fails when its heir has lacked messages for so long. One request that fails does not end it.
+const LACKS: Duration = Duration::from_secs(15);
 
 pub(super) fn step(aim: &Aim, facts: &Facts<'_>, memory: &mut Memory) -> Progress {
     let placement = facts.document.placement();
     for next in aim.moves() {
         match placement.master(&next.0) {
-            None => elect(next, facts)?,
+            None => elect(next, facts, memory)?,
             Some(master) if *master == next.1 => takes_sends(next, facts)?,
             Some(master) => {
                 // A host that is replaced may be too ill for the gate of a turn.
@@ -37,6 +42,7 @@ pub(super) fn step(aim: &Aim, facts: &Facts<'_>, memory: &mut Memory) -> Progres
                 if !could_serve(heir) {
                     return Err(not_ready(heir, &next.1).into());
                 }
+                has_everything(next, facts, memory)?;
                 let promote = Operation::Promote { group: next.0.clone(), to: Some(next.1.clone()), is_lost: false };
                 return Err(Pause::commit(Edit::Operation(promote), aim));
             }
@@ -66,6 +72,19 @@ pub(super) fn step(aim: &Aim, facts: &Facts<'_>, memory: &mut Memory) -> Progres
         }
         _ => leave(aim, host, facts, memory),
     }
+}
+
+/// Judges an heir at the point of no return: it must have all that any consumer group still needs.
+fn has_everything(next @ (group, host): &Move, facts: &Facts<'_>, memory: &mut Memory) -> Result<(), Pause> {
+    let cause =
+        |finding: Finding, found: &dyn Display| finding.with(&[("group", group), ("host", host), ("found", found)]);
+    let missing = memory.recall(Question::Missing(next.clone()), facts.now)?;
+    let lasts = memory.lasts("heir lacks", missing.is_some(), LACKS, facts.now);
+    if let Some(cause) = missing.map(|found| cause(finding::HEIR_LACKS, &found)) {
+        return Err(if lasts { Pause::Failure(in_words(&cause)) } else { cause.into() });
+    }
+    let differs = memory.recall(Question::Numbering(next.clone()), facts.now)?;
+    differs.map_or(Ok(()), |found| Err(cause(finding::HEIR_DIFFERS, &found).into()))
 }
 
 /// Waits while a host would leave with messages of its own, or with brokers that no agent stops.
@@ -120,12 +139,18 @@ fn hand_over(master: &InstanceReport, host: &HostName, to: &HostName) -> Pause {
 }
 
 /// Waits until the controllers have elected the member on a host, and the former master's turn is over.
-fn elect((group, to): &Move, facts: &Facts<'_>) -> Result<(), Pause> {
+fn elect(next @ (group, to): &Move, facts: &Facts<'_>, memory: &mut Memory) -> Result<(), Pause> {
     let hosts = facts.document.placement().members(group).map(|seat| &seat.host);
     let members: Vec<_> = hosts.filter_map(|host| Some((host, facts.report.instance(group.as_str(), host)?))).collect();
     let hands_over = |it: &InstanceReport| it.rollout.as_ref().is_some_and(|turn| turn.verb == turn::Verb::HandOver);
     match members.iter().find(|(host, it)| *host != to && (it.role == Role::Master || hands_over(it))) {
-        Some((host, master)) => Err(hand_over(master, host, to)),
+        Some((host, master)) => {
+            // A turn that has begun ends in the election without another step.
+            if !hands_over(master) || master.rollout.as_ref().is_some_and(|turn| turn.phase == Phase::Waits) {
+                has_everything(next, facts, memory)?;
+            }
+            Err(hand_over(master, host, to))
+        }
         None if facts.instance(group.as_str(), to)?.role == Role::Master => Ok(()),
         None => Err(finding::NO_MASTER.with(&[("group", group)]).into()),
     }

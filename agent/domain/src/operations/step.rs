@@ -12,7 +12,7 @@ use crate::{
     placement::Placement,
     register::document::{
         Document,
-        intent::{Aim, Intent, Outcome},
+        intent::{Aim, Intent, Move, Outcome},
     },
     topology::Topology,
     vocabulary::{BrokerName, Cause, HostName, InstanceName, Role, Timestamp},
@@ -81,6 +81,10 @@ pub enum Question {
     Unread(BrokerName),
     /// What the release of this cluster file could not read.
     Downgrade(String),
+    /// The unread messages that a master has and its heir lacks, or why they cannot be counted.
+    Missing(Move),
+    /// The queues that an heir would number otherwise than its master, or why they cannot be compared.
+    Numbering(Move),
 }
 
 /// One commit of an operation.

@@ -156,12 +156,27 @@ fn a_switchover_promotes_once_after_the_drain_and_ends_when_the_master_serves() 
     assert_eq!((&orders[0].host, &orders[0].verb), (&vm(2), &Verb::HandOver(vm(1))));
     let drained = Turn { verb: turn::Verb::HandOver, phase: Phase::Drained, since: scene.now, waits: None };
     scene.instance(2, "broker-b").rollout = Some(drained);
+    for question in [Question::Missing, Question::Numbering].map(|ask| ask((group(), vm(1)))) {
+        assert_eq!(scene.after(0), Step::Ask(question.clone()));
+        scene.memory.answer(question, None, scene.now);
+    }
     assert!(matches!(scene.commits_after(1), Edit::Operation(Operation::Promote { is_lost: false, .. })));
     scene.memory = Memory::default();
     assert_eq!(scene.waits_after(1), "broker-b takes no sends on vm1 yet");
     scene.instance(1, "broker-b").role = Role::Master;
     assert_eq!((scene.commits_after(1), scene.outcome()), (Edit::Nothing, Some(Outcome::Done)));
     assert_eq!(scene.document.content().intents, []);
+}
+
+#[test]
+fn a_switchover_fails_if_its_heir_has_deleted_unread_messages_meanwhile() {
+    let mut scene = switchover();
+    let drained = Turn { verb: turn::Verb::HandOver, phase: Phase::Drained, since: scene.now, waits: None };
+    scene.instance(2, "broker-b").rollout = Some(drained);
+    scene.memory.answer(Question::Missing((group(), vm(1))), Some("775".into()), scene.now + Duration::from_secs(60));
+    assert_eq!(scene.waits_after(1), "vm1 lacks unread messages of broker-b: 775");
+    assert_eq!(scene.commits_after(15), Edit::Nothing);
+    assert!(matches!(scene.outcome(), Some(Outcome::Failed(_))));
 }
 
 #[test]

@@ -1,0 +1,138 @@
+//! Asks a master and the member that is to succeed it what consumers would lose by that change.
+
+use super::{
+    acl,
+    backlog::{self, DELAYED, LEVELS, RETRY, REVIVE, TIMER},
+    remoting::{Broker, RemotingError},
+    unread::{self, TIMEOUT, counted, queues_of, spans},
+};
+use crate::host::clock;
+use anyhow::Context;
+use rocketmq_agent_domain::{
+    admission::{
+        rewind::queues,
+        unread::{Backlog, backlogs, before_heir},
+    },
+    health::topics::is_of_users,
+    language::Text,
+    placement::Placement,
+    register::document::intent::Move,
+    topology::Topology,
+    vocabulary::HostName,
+};
+use std::{net::SocketAddr, time::Duration};
+
+/// The time in which a member in sync gets a message into its queue.
+const DISPATCH: Duration = Duration::from_secs(2);
+
+/// A planned or forced change of a group's master.
+#[derive(Debug, Clone, Copy)]
+pub struct Succession<'s> {
+    pub next: &'s Move,
+    pub topology: &'s Topology,
+    pub placement: &'s Placement,
+}
+
+impl Succession<'_> {
+    fn member(self, host: &HostName) -> anyhow::Result<Broker> {
+        let group = &self.next.0;
+        let seat = self.placement.members(group).find(|seat| seat.host == *host).zip(self.topology.host(host));
+        let (seat, host) =
+            seat.with_context(|| text!("{host} has no member of {group}", "{host} 没有 {group} 的成员"))?;
+        let client = acl::client(self.topology, self.placement, TIMEOUT)?;
+        Ok(Broker::new(&client, SocketAddr::new(host.address, seat.port).to_string(), TIMEOUT))
+    }
+
+    /// Returns the master, then the heir.
+    async fn members(self) -> anyhow::Result<(Broker, Broker)> {
+        let master = match self.placement.master(&self.next.0) {
+            Some(host) => self.member(host)?,
+            None => unread::master(&self.next.0, self.topology, self.placement).await?,
+        };
+        Ok((master, self.member(&self.next.1)?))
+    }
+
+    /// Counts the unread messages that only the master has; `None` if there are none.
+    ///
+    /// # Errors
+    /// A member does not answer.
+    pub async fn missing(self) -> anyhow::Result<Option<Text>> {
+        let (master, heir) = self.members().await?;
+        if heir.log_ends().await?.min_offset.unwrap_or_default()
+            <= master.log_ends().await?.min_offset.unwrap_or_default().max(0)
+        {
+            return Ok(None);
+        }
+        let (mut offsets, delays) = (master.consumer_offsets().await?, master.delay_offsets().await?);
+        let delivered = |level: u32| (level - 1, delays["offsetTable"][level.to_string()].as_i64().unwrap_or_default());
+        offsets.insert(format!("{DELAYED}@delays"), (1..=LEVELS).map(delivered).collect());
+        if may_lack_timers(&master, &heir).await? {
+            offsets.insert(format!("{TIMER}@timers"), [(0, 0)].into());
+        }
+        let mut all = spans(&master, queues_of(&master, &offsets).await?).await?;
+        all.retain(|(topic, _), span| !span.is_empty() && !topic.starts_with(REVIVE));
+        let mut found = backlogs(&before_heir(&all, &spans(&heir, all.keys().cloned().collect()).await?), &offsets);
+        let (cluster, group) = (self.topology.name.as_str(), self.next.0.as_str());
+        found.retain(|it| {
+            it.group.is_some() || it.topic.starts_with(RETRY) || is_of_users(&it.topic, cluster, [group].into_iter())
+        });
+        Ok(in_words(found))
+    }
+
+    /// Counts the messages between each consumer and the heir's first one. The lost master may have had them.
+    ///
+    /// # Errors
+    /// The heir does not answer.
+    pub async fn skipped(self) -> anyhow::Result<Option<Text>> {
+        let heir = self.member(&self.next.1)?;
+        let offsets = heir.consumer_offsets().await?;
+        let all = queues(&offsets).map(|(topic, _, queue, _)| (topic.to_owned(), queue)).collect();
+        let gone = spans(&heir, all).await?.into_iter().map(|(queue, span)| (queue, 0..span.start)).collect();
+        Ok(in_words(backlogs(&gone, &offsets)))
+    }
+
+    /// Returns whether the heir takes its master's queues when it starts in its new role.
+    pub async fn takes_queues(self) -> bool {
+        let Some(heir) = self.placement.master(&self.next.0).and(self.member(&self.next.1).ok()) else { return false };
+        heir.config().await.is_ok_and(|config| config.get("storeType").is_none_or(|kind| !kind.contains("RocksDB")))
+    }
+
+    /// Counts, by topic, the queues that end elsewhere on the heir; `None` if there are none.
+    ///
+    /// # Errors
+    /// A member does not answer.
+    pub async fn misnumbered(self) -> anyhow::Result<Option<Text>> {
+        let (master, heir) = self.members().await?;
+        let all = queues_of(&master, &master.consumer_offsets().await?).await?;
+        let before = spans(&master, all.clone()).await?;
+        tokio::time::sleep(DISPATCH).await;
+        let mut topics = std::collections::BTreeMap::new();
+        for (((topic, queue), own), before) in spans(&heir, all).await?.into_iter().zip(before.into_values()) {
+            if own.end < before.end || own.end > before.end && own.end > master.max_offset(&topic, queue).await? {
+                *topics.entry(topic).or_default() += 1;
+            }
+        }
+        Ok(counted(&topics))
+    }
+}
+
+/// A broker stores a pending timer again after each roll window, so only messages of that time can be pending.
+async fn may_lack_timers(master: &Broker, heir: &Broker) -> Result<bool, RemotingError> {
+    let (config, of_heir) = (master.config().await?, heir.runtime_info().await?);
+    let number = |value: Option<&String>| value?.parse::<u64>().ok();
+    let window = number(config.get("timerRollWindowSlot")).zip(number(config.get("timerPrecisionMs")));
+    let age = number(of_heir.raw.get("earliestMessageTimeStamp")).map(|first| clock::now().0.saturating_sub(first));
+    let has_window = window.zip(age).is_some_and(|((slots, each), age)| age > slots.saturating_mul(each));
+    Ok(!has_window && backlog::timers(&master.runtime_info().await?) > 0)
+}
+
+fn in_words(found: Vec<Backlog>) -> Option<Text> {
+    let named =
+        |it: Backlog| (it.group.map_or_else(|| it.topic.clone(), |group| format!("{}@{group}", it.topic)), it.messages);
+    counted(&found.into_iter().map(named).collect())
+}
+
+/// Returns the answer for a count that has failed. What was not counted is not known to be nothing.
+pub fn unknown(error: anyhow::Error) -> Option<Text> {
+    Some(text!("an unknown number ({error:#})", "数量未知（{error:#}）"))
+}
