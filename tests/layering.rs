@@ -74,7 +74,11 @@ fn rooms(src: &Path) -> Vec<String> {
 
 /// Tests may use any module.
 fn without_tests(text: &str) -> &str {
-    text.split("#[cfg(test)]\n").next().unwrap_or_default()
+    let is_inline_module = |at: &usize| {
+        let item = text[*at..].lines().find(|line| !line.starts_with("#["));
+        item.is_some_and(|line| line.contains("mod ") && line.ends_with('{'))
+    };
+    &text[..text.match_indices("#[cfg(test)]\n").map(|(at, _)| at).find(is_inline_module).unwrap_or(text.len())]
 }
 
 #[test]
@@ -146,7 +150,7 @@ fn no_source_file_is_longer_than_400_lines() {
 /// Commands that a person runs may write too; `rocketmq` has the requests themselves.
 #[test]
 fn only_the_converger_changes_a_running_jvm() {
-    const WRITES: [&str; 9] = [
+    const WRITES: [&str; 13] = [
         ".update_config(",
         ".create_topic(",
         ".create_subscription_group(",
@@ -156,14 +160,33 @@ fn only_the_converger_changes_a_running_jvm() {
         ".support_acting_masters(",
         ".wake_up(",
         ".elect(",
+        ".set_offset(",
+        ".reset_queue(",
+        ".reset_consumers(",
+        ".create_user(",
     ];
-    let src = root().join("agent/src");
-    let mut rooms = BTreeSet::new();
+    assert_eq!(rooms_with(&WRITES), ["cli", "converge", "rocketmq"]);
+}
+
+#[test]
+fn only_admission_takes_a_stopped_member_from_the_controllers() {
+    assert_eq!(rooms_with(&["?.depose(", "?.forget(", "leader.depose(", "leader.forget("]), ["admission"]);
+}
+
+#[test]
+fn the_probe_writes_no_note_and_orders_no_other_host() {
+    let writers = rooms_with(&["::note(", "Note::", "write_file(", "RemoteLog"]);
+    assert!(writers.contains(&"converge".to_owned()) && !writers.contains(&"probe".to_owned()), "{writers:?}");
+}
+
+/// Returns the agent's rooms whose code has one of these texts.
+fn rooms_with(texts: &[&str]) -> Vec<String> {
+    let (src, mut rooms) = (root().join("agent/src"), BTreeSet::new());
     for path in sources(&src).iter().filter(|path| !path.to_string_lossy().contains("/tests")) {
-        let text = fs::read_to_string(path).unwrap();
-        if WRITES.iter().any(|write| without_tests(&text).contains(write)) {
+        let code = fs::read_to_string(path).unwrap();
+        if texts.iter().any(|text| without_tests(&code).contains(text)) {
             rooms.insert(path.strip_prefix(&src).unwrap().iter().next().unwrap().to_str().unwrap().to_owned());
         }
     }
-    assert_eq!(Vec::from_iter(rooms), ["cli", "converge", "rocketmq"]);
+    Vec::from_iter(rooms)
 }

@@ -1,7 +1,6 @@
 //! The connection to the other member's host. It reads that member's commit log over mutual TLS, or else the public
 //! report of the agent there. Without that agent, it asks the broker there and the NameServers.
 
-use super::Admission;
 use crate::{
     peers::{Patience, Peers},
     rocketmq::{
@@ -13,7 +12,7 @@ use crate::{
 use anyhow::Context;
 use futures_util::future::join_all;
 use rocketmq_agent_domain::{
-    cluster_file::choices::SyncPolicy,
+    admission::start::BrokerView,
     desired::{Desired, Instance},
     health::report::InstanceReport,
     language::Text,
@@ -22,7 +21,7 @@ use rocketmq_agent_domain::{
     topology::Topology,
     vocabulary::{BrokerName, Fact, HostName, InstanceName, Role},
 };
-use std::{net::SocketAddr, time::Duration};
+use std::{net::SocketAddr, sync::Arc, time::Duration};
 
 /// The time limit for a report. An earlier report is never reused.
 const PATIENCE: Patience = Patience { timeout: Duration::from_secs(3), fresh: Duration::ZERO };
@@ -34,14 +33,17 @@ pub(super) fn client(desired: &Desired) -> Client {
     client
 }
 
+/// Why another agent or the controllers do not answer.
+#[derive(Debug, thiserror::Error)]
+#[error("{0}")]
+pub(super) struct NoAnswer(pub Text);
+
 /// The other member's host.
 pub(super) struct Channel {
     /// Its commit log; `None` without a secret or certificates.
     pub log: Option<RemoteLog>,
     /// The other member itself.
     pub broker: Broker,
-    /// What a master of this cluster does without its slave.
-    pub policy: SyncPolicy,
     namesrvs: Vec<NameServer>,
     peers: Peers,
     partner: HostName,
@@ -49,13 +51,12 @@ pub(super) struct Channel {
 
 impl Channel {
     pub fn open(
-        admission: &Admission,
+        book: Option<Arc<AddressBook>>,
         topology: &Topology,
         desired: &Desired,
         partner: &HostName,
         group: &BrokerName,
     ) -> anyhow::Result<Self> {
-        let book = AddressBook::find(desired.host.clone(), topology, &admission.settings)?;
         let log = book.map(|book| RemoteLog::new(partner.clone(), book, group.clone()));
         let host = topology.hosts.iter().find(|host| host.name == *partner);
         let address = host.map(|host| (host.name.clone(), SocketAddr::new(host.address, host.agent_port)));
@@ -67,12 +68,19 @@ impl Channel {
             member.with_context(|| text!("{partner} has no member of {group}", "{partner} 没有 {group} 的成员"))?;
         let broker = Broker::new(&client, member.address.to_string(), PATIENCE.timeout);
         let namesrvs = desired.namesrvs.iter().map(|it| NameServer::new(&client, it.to_string(), PATIENCE.timeout));
-        let (policy, namesrvs) = (topology.sync, namesrvs.collect());
-        Ok(Self { log, broker, policy, namesrvs, peers: peers.with_patience(PATIENCE), partner: partner.clone() })
+        let namesrvs = namesrvs.collect();
+        Ok(Self { log, broker, namesrvs, peers: peers.with_patience(PATIENCE), partner: partner.clone() })
+    }
+
+    /// Returns what the broker there and the NameServers say.
+    pub async fn view(&self, instance: &Instance) -> BrokerView {
+        let (log, listed) = tokio::join!(self.broker_extent(), self.listed_master(instance));
+        let serves = log.as_ref().filter(|it| it.role == Role::Master).map(|_| self.broker.address().to_owned());
+        BrokerView { log, master: serves.or(listed) }
     }
 
     /// Returns the role of the other member and the ends of its log, if its broker answers.
-    pub async fn broker_extent(&self) -> Option<Extent> {
+    async fn broker_extent(&self) -> Option<Extent> {
         let (config, ends) = tokio::try_join!(self.broker.config(), self.broker.log_ends()).ok()?;
         let number = |key: &str| config.get(key)?.parse::<u64>().ok();
         let role = if number("brokerId")? == MASTER_ID { Role::Master } else { Role::Slave };
@@ -82,7 +90,7 @@ impl Channel {
     }
 
     /// Returns the address of another broker that a NameServer has as the master of an instance's group.
-    pub async fn listed_master(&self, instance: &Instance) -> Option<String> {
+    async fn listed_master(&self, instance: &Instance) -> Option<String> {
         let own = instance.broker.as_ref()?;
         let infos = join_all(self.namesrvs.iter().map(NameServer::cluster_info)).await;
         let mut masters = infos.iter().flatten().filter_map(|info| info.address(own.group.as_str(), MASTER_ID));

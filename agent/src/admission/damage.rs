@@ -5,18 +5,16 @@
 
 use super::{Admission, PERMIT, seeker::Seeker};
 use crate::{
-    config::inventory::Inventory,
     host::{clock, unprivileged},
     scrub::Scrubber,
     store::commit_log::{self, Bounds, Files},
     supervise,
-    sync::{AddressBook, PairError, RemoteLog},
+    sync::PairError,
 };
 use rocketmq_agent_domain::{
-    admission::Pending,
     desired::Instance,
     rocketmq::commit_log::{Frame, frame, is_one_message},
-    vocabulary::{HostName, InstanceName, Timestamp},
+    vocabulary::{Cause, HostName, InstanceName, Timestamp},
 };
 use std::{
     fs,
@@ -67,32 +65,26 @@ impl Admission {
         // Both look at the clock at slightly different times, and this one must not doubt alone.
         self.doubted(name, CHECKED + Duration::from_secs(2))
     }
+}
 
-    fn scrubber(&self, inventory: &Inventory, instance: &Instance) -> anyhow::Result<Option<Scrubber>> {
-        let book = AddressBook::find(inventory.desired.host.clone(), &inventory.cluster.topology, &self.settings)?;
-        Ok(Scrubber::new(instance, &inventory.desired, book, self.account))
+impl Seeker<'_> {
+    fn scrubber(&self) -> Option<Scrubber> {
+        Scrubber::new(self.facts.instance, &self.inventory.desired, self.book.clone(), self.admission.account)
     }
 
     /// Repairs the damage that a start would meet. Returns what the member waits for if some is left.
-    pub(super) async fn heal(&self, inventory: &Inventory, instance: &Instance) -> anyhow::Result<Option<Pending>> {
-        let name = &instance.launch.instance;
-        let has_log = self.log_of(&instance.launch).is_some() && !self.is_to_resync(name);
-        let Some(mut scrubber) = self.scrubber(inventory, instance)?.filter(|_| has_log) else { return Ok(None) };
+    pub(super) async fn heal(&self) -> anyhow::Result<Option<Cause>> {
+        let Some(mut scrubber) = self.admission.log_of(self.launch).and(self.scrubber()) else { return Ok(None) };
         let left = scrubber.before_start().await?;
-        Ok(left.first().map(|first| Pending { cause: first.cause(name, left.len() - 1), end: None, lacks: false }))
+        Ok(left.first().map(|first| first.cause(self.name(), left.len() - 1)))
     }
 
     /// Gives damage at `offset` time to be repaired, before a slave cuts its log there and copies its master's. Returns
     /// whether both have the same message there now.
-    pub(super) async fn mend_before_cut(
-        &self,
-        seeker: &Seeker<'_>,
-        master: &RemoteLog,
-        offset: u64,
-    ) -> Result<bool, PairError> {
-        let mut began = None;
+    pub(super) async fn mend_before_cut(&self, host: &HostName, offset: u64) -> Result<bool, PairError> {
+        let (master, mut began) = (self.log_on(host)?, None);
         loop {
-            let (own, theirs) = (commit_log::at(&seeker.log, offset).await?, commit_log::at(master, offset).await?);
+            let (own, theirs) = (commit_log::at(&self.log, offset).await?, commit_log::at(master, offset).await?);
             let Some(own) = frame(&own, offset).size().and_then(|size| own.get(..size as usize)) else {
                 return Ok(false);
             };
@@ -101,7 +93,7 @@ impl Admission {
             match began {
                 _ if theirs.starts_with(own) => return Ok(began.is_some()),
                 None if is_damage => {
-                    self.scrub_at(seeker.instance, seeker.partner, offset).await;
+                    self.scrub_at(host, offset).await;
                     began = Some(Instant::now());
                 }
                 Some(began) if began.elapsed() < REPAIR => sleep(Duration::from_secs(1)).await,
@@ -112,9 +104,9 @@ impl Admission {
 
     /// Scrubs the file in which a stopped member differs from another one, and asks that one to do the same. Returns
     /// whether this log was repaired.
-    pub(super) async fn scrub_at(&self, instance: &Instance, partner: &HostName, offset: u64) -> bool {
+    pub(super) async fn scrub_at(&self, partner: &HostName, offset: u64) -> bool {
         let scrubbed = async {
-            let Some(mut scrubber) = self.scrubber(&self.inventory()?, instance)? else { return Ok(false) };
+            let Some(mut scrubber) = self.scrubber() else { return Ok(false) };
             let is_repaired = !scrubber.scrub_file(offset).await?.repaired.is_empty();
             if !is_repaired {
                 scrubber.tell(&[(partner.clone(), offset)]).await;
@@ -122,7 +114,7 @@ impl Admission {
             anyhow::Ok(is_repaired)
         };
         scrubbed.await.unwrap_or_else(|error| {
-            tracing::warn!(instance = %instance.launch.instance, "{}: {error:#}", instance.launch.instance);
+            tracing::warn!(instance = %self.name(), "{}: {error:#}", self.name());
             false
         })
     }

@@ -10,26 +10,12 @@ use rocketmq_agent_domain::{
     admission::Pending,
     vocabulary::{Cause, InstanceName},
 };
-use std::{
-    path::Path,
-    sync::PoisonError,
-    time::{Duration, Instant},
-};
+use std::{path::Path, sync::PoisonError};
 
-/// After this time a message is on the disk in every flush mode: RocketMQ flushes within 10 s, the kernel within 35 s.
-const ON_DISK: Duration = Duration::from_secs(60);
 /// The suffix of the copy beside the permits, which a broker's unit can read.
 const REACHED: &str = ".reached";
 /// So many bytes at the end of a message are never all zero: its topic or its properties are there.
 const LAST_BYTES: u64 = 64;
-
-/// The end of a running master's log, which is not certain to be on the disk yet.
-#[derive(Debug, Clone, Copy)]
-pub(super) struct Sighting {
-    pid: u32,
-    end: u64,
-    at: Instant,
-}
 
 impl Admission {
     fn reached_note(&self, name: &InstanceName) -> Note<u64> {
@@ -60,13 +46,10 @@ impl Admission {
     /// # Errors
     /// The note cannot be written.
     pub fn note_end(&self, name: &InstanceName, pid: u32, end: u64) -> anyhow::Result<()> {
-        let mut sightings = self.sightings.lock().unwrap_or_else(PoisonError::into_inner);
-        let sure = match sightings.get(name).filter(|last| last.pid == pid && last.end > 0) {
-            Some(last) if last.at.elapsed() < ON_DISK => return Ok(()),
-            Some(last) => last.end,
-            None => end.min(1),
+        let mut ends = self.ends.lock().unwrap_or_else(PoisonError::into_inner);
+        let Some(sure) = ends.entry(name.clone()).or_default().see(pid, end, self.began.elapsed()) else {
+            return Ok(());
         };
-        sightings.insert(name.clone(), Sighting { pid, end, at: Instant::now() });
         self.set_reached(name, sure.max(self.reached(name).unwrap_or_default()))
     }
 

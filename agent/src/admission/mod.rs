@@ -1,6 +1,6 @@
 //! Admission: before a member of a group starts, its commit log is compared with the other member's. A master first
 //! takes back what only its slave has. The result is a permit, or a note of what the member waits for. Both lie in a
-//! folder of root that every boot clears.
+//! folder of root that every boot clears. `rocketmq_agent_domain::admission::start` decides every step.
 //!
 //! Under systemd, a oneshot beside the agent does this (`rocketmq-admission@.service`), so that a boot needs no running
 //! agent. The embedded supervisor asks through [`Gate`]. See `docs/decisions/0052-admission-and-tail-repair.md`.
@@ -9,15 +9,13 @@ mod broker_log;
 mod channel;
 mod damage;
 mod elected;
-mod fork;
+mod grant;
 mod memory;
-mod rejoin;
+mod questions;
 mod repair;
 mod resync;
-mod seat;
 mod seek;
 mod seeker;
-mod silence;
 
 pub use resync::ResyncOrder;
 
@@ -32,18 +30,14 @@ use crate::{
         files::{self, FileError},
         unprivileged,
     },
-    store::{commit_log::Files, mark, master_tables, state},
+    store::{commit_log::Files, state},
     supervise::{self, Gate},
 };
 use rocketmq_agent_domain::{
-    admission::{Grounds, Pending, Permit},
-    desired::{
-        ExpectedBroker,
-        launch::{Launch, StoreFormat, StoreIdentity},
-    },
+    admission::{Grounds, Pending, Permit, running::EndWatch},
+    desired::launch::{Launch, StoreFormat, StoreIdentity},
     language::in_both,
-    placement::timeline::FIRST,
-    vocabulary::{Cause, HostName, InstanceName, Role},
+    vocabulary::{Cause, HostName, InstanceName},
 };
 use serde::{Serialize, de::DeserializeOwned};
 use std::{
@@ -51,6 +45,7 @@ use std::{
     fs, io,
     path::{Path, PathBuf},
     sync::{Arc, Mutex, PoisonError},
+    time::Instant,
 };
 
 /// Admits the members on this host.
@@ -64,7 +59,8 @@ pub struct Admission {
     seeking: Mutex<BTreeSet<InstanceName>>,
     /// Instances whose permit was revoked while they run, so that they are compared at their next start.
     revoked: Mutex<BTreeSet<InstanceName>>,
-    sightings: Mutex<BTreeMap<InstanceName, memory::Sighting>>,
+    ends: Mutex<BTreeMap<InstanceName, EndWatch>>,
+    began: Instant,
 }
 
 /// A permit as stored on disk.
@@ -127,7 +123,8 @@ impl Admission {
             boot,
             seeking: Mutex::default(),
             revoked: Mutex::default(),
-            sightings: Mutex::default(),
+            ends: Mutex::default(),
+            began: Instant::now(),
         }
     }
 
@@ -191,48 +188,6 @@ impl Admission {
         let _ = fs::remove_file(self.path(instance, PENDING));
         self.keep_store(instance);
         Ok(())
-    }
-
-    /// Lets an instance start without what only the other member has.
-    ///
-    /// # Errors
-    /// The instance is no member of a group of this host, or the permit cannot be written.
-    pub fn accept_loss(&self, instance: &InstanceName) -> anyhow::Result<()> {
-        let inventory = self.inventory()?;
-        let member = inventory.desired.instance(instance);
-        let member = member.and_then(|it| Some((it, it.launch.partners.first()?, it.launch.store.as_ref()?)));
-        let (member, partner, store) = member.ok_or_else(|| {
-            anyhow::anyhow!(text!(
-                "{instance} has no other member to lose anything to",
-                "{instance} 没有其他成员，不会因此丢失什么"
-            ))
-        })?;
-        let (launch, is_master) = (&member.launch, member.launch.role == Role::Master);
-        let end = unprivileged::run(self.account, || Files::open(&store.commit_log)?.end())??;
-        let newest = member.broker.as_ref().map_or(FIRST, ExpectedBroker::newest_timeline);
-        let has_missed = mark::timeline(launch)? < newest;
-        if has_missed {
-            self.leave_elections(member, store)?;
-        }
-        if launch.role != Role::Slave {
-            if has_missed {
-                self.take_tables(launch);
-            }
-            self.order_rewind(member, end, None, true)?;
-        }
-        if has_missed {
-            mark::join(launch, store, newest, is_master.then(clock::now))?;
-        }
-        self.begins_at(instance, end)?;
-        Ok(self.grant(launch, partner, Grounds::LossAccepted)?)
-    }
-
-    /// Gives a promoted slave the last known topics, groups and offsets of its master.
-    fn take_tables(&self, launch: &Launch) {
-        if let Err(error) = master_tables::take_over(launch, self.account) {
-            let name = &launch.instance;
-            tracing::warn!(instance = %name, "{name} begins with the topics and offsets that it has: {:#}", anyhow::Error::from(error));
-        }
     }
 
     /// Records that a person vouches for an instance's place: no other host has it. The instance starts once it is

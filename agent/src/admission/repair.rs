@@ -1,282 +1,155 @@
-//! Compares an instance's commit log with the other member's, and repairs the one that lost something. The instance may
-//! then start, or waits for a cause.
+//! Carries out the repairs of a start.
 
-use super::{
-    Admission,
-    resync::Renewal,
-    seeker::{Attempt, Seeker, Tries},
-};
+use super::seeker::Seeker;
 use crate::{
-    host::clock,
+    host::files,
+    resend,
     store::{
-        commit_log::{self, Comparison, Filled, PIECE, Pair, Side, compare, fill},
-        mark, master_tables,
+        commit_log::{self, Filled, LogError, PIECE, boundary, fill},
+        delivered, divergence, elected, master_tables,
     },
-    sync::{PairError, RemoteLog},
 };
 use rocketmq_agent_domain::{
-    admission::{self, Grounds, Lengths, Pending, enough},
-    rocketmq::commit_log::{Extent, TailState},
-    vocabulary::{Role, Size},
+    admission::{
+        Member, Pending, SetAside,
+        branch::Part,
+        rewind::QueueForks,
+        start::{Answer, Peer, Repair},
+    },
+    rocketmq::commit_log::Extent,
+    vocabulary::{HostName, Role},
 };
-use std::time::{Duration, Instant};
+use std::{
+    ops::Range,
+    time::{Duration, Instant},
+};
+use tracing::{info, warn};
 
-/// The most that a repair takes back, in bytes. A 5.5.0 broker builds its queues only over the last 10 GiB of a log
-/// that was not closed (`conf::broker`). Older messages would be there, but nobody could read them.
-pub(super) const MOST: u64 = 8 << 30;
 /// The shortest time between two reports of a repair's progress.
 const TOLD_EVERY: Duration = Duration::from_secs(1);
 
-/// Repairs a master before it starts: it takes back what only its slave has.
-pub(super) async fn master(
-    admission: &Admission,
-    seeker: &Seeker<'_>,
-    log: &RemoteLog,
-    own: Extent,
-    other: &Extent,
-    tries: &mut Tries,
-) -> Result<Attempt, PairError> {
-    let member = seeker.member();
-    let range = match member.lengths(&own, other) {
-        Lengths::Nothing => return Ok(Attempt::Granted(Grounds::Compared)),
-        Lengths::Refused(cause) => {
-            let lacks = cause.id == admission::finding::MASTER_EMPTY.id;
-            return Ok(Attempt::Waits(Pending { cause, end: Some(own.end), lacks }));
-        }
-        Lengths::Compare(range) => range,
-    };
-    let pair = Pair { local: &seeker.log, side: Side::Master, remote: log };
-    loop {
-        let tails = match compare(&pair, range.clone(), enough(Role::Master)).await? {
-            Comparison::Equal => break,
-            Comparison::Differs(tails) => tails,
-        };
-        let from = match tails {
-            TailState::MasterLacks { from } => from,
-            // The slave has no message there, or a torn one. `cut` below restarts the slave for that.
-            TailState::SlaveEnds { .. } | TailState::SlaveTorn { .. } | TailState::Same { .. } => break,
-            TailState::Diverged { .. } => return Ok(diverged(seeker, tails, &own, other)),
-        };
-        // A file that was created the moment before has no length yet.
-        let size = own.file_size.max(other.file_size);
-        if range.end - from >= MOST {
-            let ahead = Size(range.end - from);
-            let cause = member.behind(
-                &ahead,
-                &text!("a repair fetches less than {}", "修复只取少于 {} 的数据", Size(MOST)),
-                None,
-            );
-            return Ok(Attempt::Waits(Pending { cause, end: Some(own.end), lacks: true }));
-        }
-        let mut progress = Progress { admission, seeker, from, end: range.end, began: Instant::now(), told: None };
-        progress.tell(from);
-        leave_open(seeker).await?;
-        match fill(&seeker.log, log, from..range.end, size, |reached| progress.tell(reached)).await? {
-            Filled::To(reached) => {
-                let (first, bytes) = tries.repaired.unwrap_or((from, 0));
-                tries.repaired = Some((first.min(from), bytes + (reached - from)));
-                // Without progress, the slave has no whole message there after all.
-                if reached == from {
-                    break;
+impl Seeker<'_> {
+    pub(super) async fn repair(&self, repair: Repair) -> anyhow::Result<Answer> {
+        let (name, cluster, group) = (self.name(), &self.store.cluster, self.store.broker.as_str());
+        match repair {
+            Repair::Damage => return Ok(Answer::Obstacle(self.heal().await?)),
+            Repair::Scrub(host, at) => return Ok(Answer::Flag(self.scrub_at(&host, at).await)),
+            Repair::BeforeCut(host, at) => return Ok(Answer::Flag(self.mend_before_cut(&host, at).await?)),
+            Repair::Fill { peer, range, file_size } => {
+                return Ok(Answer::Filled(self.fill(&peer, range, file_size).await?));
+            }
+            Repair::FillFromBroker { host, range, file_size, grows } => {
+                if grows {
+                    self.leave_open().await?;
+                }
+                let range = self.log.with(move |files| boundary(files, range.start)).await?..range.end;
+                return Ok(Answer::Filled(fill(&self.log, &self.broker_log(&host)?, range, file_size, |_| {}).await?));
+            }
+            Repair::Begin(host, master) => self.begin(&host, &master).await?,
+            Repair::Blank(at) => {
+                info!(instance = %name, "{name}: its log is cut at {at}");
+                self.leave_open().await?;
+                self.log.with(move |files| files.blank(at)).await?;
+                self.admission.cut_is_done(name);
+            }
+            Repair::CutSlave(host, at) => self.log_on(&host)?.cut(at).await?,
+            Repair::Truncate(fork, queues) => self.truncate(fork, &queues).await?,
+            Repair::Deliveries(host) => {
+                let (log, account) = (self.log_on(&host)?, self.admission.account);
+                if let Err(error) =
+                    async { anyhow::Ok(log.delivered().await?.carry_to(&self.store.root, account)?) }.await
+                {
+                    warn!(instance = %name, "{name} may deliver the messages of the last minute again: {error:#}");
                 }
             }
-            Filled::Diverged { at, own: master, other: slave } => {
-                return Ok(diverged(seeker, TailState::Diverged { at, master, slave }, &own, other));
+            Repair::Epochs(epochs) => self.in_store(|store| elected::set_epochs(store, &epochs))??,
+            Repair::Depose => self.leader().await?.depose(cluster, group).await?,
+            Repair::ForgetGroup(ids) => self.leader().await?.forget(cluster, group, &ids).await?,
+        }
+        Ok(Answer::Done)
+    }
+
+    async fn fill(&self, peer: &Peer, range: Range<u64>, file_size: u64) -> anyhow::Result<Filled> {
+        let member = Member { instance: self.name(), role: peer.own_role, partner: &peer.host };
+        let (from, total, began) = (range.start, range.end - range.start, Instant::now());
+        let mut told = began;
+        let tell = |reached: u64| {
+            if told.elapsed() >= TOLD_EVERY {
+                told = Instant::now();
+                let done = reached - from;
+                let left = began.elapsed().as_millis() as u64 * (total - done) / done.max(1) / 1000;
+                let (cause, lacks) = (member.repairing(done, total, Some(left)), member.role != Role::Slave);
+                // A repair that cannot report its progress goes on all the same.
+                let noted = self.admission.wait(member.instance, &Pending { cause, end: Some(from), lacks });
+                noted.unwrap_or_else(|error| warn!("{error:#}"));
             }
-        }
-    }
-    let end = seeker.extent().await?.end;
-    if let Some(outcome) = cut(seeker, log, end, other, tries).await? {
-        return Ok(outcome);
-    }
-    Ok(granted(tries.repaired))
-}
-
-/// Restarts a slave whose log ends in an incomplete message. This happens before the master starts, because the master
-/// would take that end for an acknowledgement. Returns what the master waits for until it is done.
-async fn cut(
-    seeker: &Seeker<'_>,
-    log: &RemoteLog,
-    end: u64,
-    other: &Extent,
-    tries: &mut Tries,
-) -> Result<Option<Attempt>, PairError> {
-    let beyond = other.end.saturating_sub(end);
-    let ends_well = !other.running || (other.serving && beyond == 0);
-    if ends_well || (beyond == 0 && !tries.cut) {
-        return Ok(None);
-    }
-    if other.serving {
-        log.cut(end).await?;
-        tries.cut = true;
-    }
-    let cause = admission::finding::SLAVE_CUT.with(&[("host", &seeker.partner), ("size", &Size(beyond))]);
-    Ok(Some(Attempt::Waits(Pending { cause, end: Some(end), lacks: false })))
-}
-
-/// Checks a slave before it starts. Its log must be a prefix of its master's, except for what its own recovery cuts
-/// off.
-pub(super) async fn slave(
-    admission: &Admission,
-    seeker: &Seeker<'_>,
-    log: &RemoteLog,
-    own: Extent,
-    other: &Extent,
-) -> Result<Attempt, PairError> {
-    let own = cut_off(admission, seeker, own).await?;
-    match admission.begin_anew(seeker, log, &own, other).await? {
-        Renewal::NotNeeded => follow(admission, seeker, log, own, other).await,
-        Renewal::Waits(cause) => Ok(Attempt::Waits(Pending { cause, end: Some(own.end), lacks: false })),
-        Renewal::Begun(folder) => {
-            seeker.forget_divergence();
-            let own = seeker.extent().await?;
-            Ok(match follow(admission, seeker, log, own, other).await? {
-                Attempt::Granted(_) => Attempt::Granted(Grounds::Resynced { folder }),
-                waits => waits,
-            })
-        }
-    }
-}
-
-async fn follow(
-    admission: &Admission,
-    seeker: &Seeker<'_>,
-    log: &RemoteLog,
-    own: Extent,
-    other: &Extent,
-) -> Result<Attempt, PairError> {
-    let member = seeker.member();
-    let own = begin(admission, seeker, log, own, other).await?;
-    let waits = |cause| Ok(Attempt::Waits(Pending { cause, end: Some(own.end), lacks: false }));
-    let range = match member.lengths(&own, other) {
-        Lengths::Nothing => return Ok(Attempt::Granted(Grounds::Compared)),
-        Lengths::Refused(cause) => return waits(cause),
-        Lengths::Compare(range) => range,
-    };
-    if other.serving && own.end > other.end {
-        return waits(member.longer(&Size(own.end - other.end)));
-    }
-    let pair = Pair { local: &seeker.log, side: Side::Slave, remote: log };
-    let mut repaired: Option<(u64, u64)> = None;
-    loop {
-        let tails = match compare(&pair, range.clone(), enough(Role::Slave)).await? {
-            Comparison::Equal => break,
-            Comparison::Differs(tails) => tails,
         };
-        match tails {
-            TailState::SlaveEnds { .. } | TailState::Same { .. } => break,
-            // A stopped master takes back what it lacks before it starts.
-            TailState::MasterLacks { .. } if !other.running => break,
-            TailState::MasterLacks { from } => return waits(member.longer(&Size(own.end.saturating_sub(from)))),
-            TailState::Diverged { .. } => return Ok(diverged(seeker, tails, &own, other)),
-            TailState::SlaveTorn { at } => {
-                let mut progress =
-                    Progress { admission, seeker, from: at, end: range.end, began: Instant::now(), told: None };
-                leave_open(seeker).await?;
-                let size = own.file_size.max(other.file_size);
-                match fill(&seeker.log, log, at..range.end, size, |reached| progress.tell(reached)).await? {
-                    Filled::To(reached) if reached > at => {
-                        let (first, bytes) = repaired.unwrap_or((at, 0));
-                        repaired = Some((first, bytes + (reached - at)));
-                    }
-                    Filled::To(_) => break,
-                    Filled::Diverged { at, own: slave, other: master } => {
-                        return Ok(diverged(seeker, TailState::Diverged { at, master, slave }, &own, other));
-                    }
-                }
-            }
+        self.leave_open().await?;
+        Ok(fill(&self.log, self.log_on(&peer.host)?, range, file_size, tell).await?)
+    }
+
+    async fn begin(&self, host: &HostName, master: &Extent) -> anyhow::Result<()> {
+        let (log, min, size) = (self.log_on(host)?, master.offsets().start, master.file_size);
+        if !self.log.with(move |files| Ok(files.min().is_none_or(|own| own == min) || files.remove_blank()?)).await? {
+            return Ok(());
+        }
+        self.leave_open().await?;
+        self.log.with(move |files| files.begin(min, size)).await?;
+        // The first message may be longer than a piece.
+        let first = PIECE.max(commit_log::at(log, min).await?.len() as u64);
+        fill(&self.log, log, min..master.end.min(min + first), size, |_| {}).await?;
+        // The broker builds its queues by its topics' settings, and 5.x copies those only after a minute.
+        self.take_tables();
+        Ok(())
+    }
+
+    /// Gives the store the last known topics, groups and offsets of its master.
+    pub(super) fn take_tables(&self) {
+        if let Err(error) = master_tables::take_over(self.launch, self.admission.account) {
+            let name = self.name();
+            warn!(instance = %name, "{name} begins with the topics and offsets that it has: {:#}", anyhow::Error::from(error));
         }
     }
-    Ok(granted(repaired))
-}
 
-/// Cuts a slave's log if its master's host asked for that. Returns how far the log reaches then.
-async fn cut_off(admission: &Admission, seeker: &Seeker<'_>, own: Extent) -> Result<Extent, PairError> {
-    let Some(at) = admission.cut_of(&seeker.launch.instance) else { return Ok(own) };
-    if at < own.end {
-        tracing::info!(instance = %seeker.launch.instance, "{}: its log is cut at {at}", seeker.launch.instance);
-    }
-    leave_open(seeker).await?;
-    seeker.log.with(move |files| files.blank(at)).await?;
-    admission.cut_is_done(&seeker.launch.instance);
-    Ok(seeker.extent().await?)
-}
-
-/// Copies the master's first messages to an empty slave, so that it gets all that follow. Otherwise the master sends
-/// only its last file (`HAConnection`, 4.5-5.5.0). A slave that has files without messages puts that into the first one
-/// (seen on 5.5.0).
-async fn begin(
-    admission: &Admission,
-    seeker: &Seeker<'_>,
-    log: &RemoteLog,
-    own: Extent,
-    other: &Extent,
-) -> Result<Extent, PairError> {
-    let (Some(min), true, false) = (other.min, own.is_empty(), other.is_empty()) else { return Ok(own) };
-    if own.file_size > 0 && own.file_size != other.file_size {
-        return Ok(own);
-    }
-    let (size, is_elsewhere) = (other.file_size, own.min.is_some_and(|own| own != min));
-    if is_elsewhere && !seeker.log.with(|files| files.remove_blank()).await? {
-        return Ok(own);
-    }
-    if let Err(error) = mark::may_lack_messages(seeker.launch) {
-        tracing::warn!("{:#}", anyhow::Error::from(error));
-    }
-    leave_open(seeker).await?;
-    seeker.log.with(move |files| files.begin(min, size)).await?;
-    fill(&seeker.log, log, min..other.end.min(min + PIECE), size, |_| {}).await?;
-    // The broker builds its queues by its topics' settings, and 5.x copies those only after a minute.
-    if let Err(error) = master_tables::take_over(seeker.launch, admission.account) {
-        tracing::warn!("{:#}", anyhow::Error::from(error));
-    }
-    Ok(seeker.extent().await?)
-}
-
-/// Lets the instance start. `repaired` has the first offset and the number of bytes taken back, if any.
-fn granted(repaired: Option<(u64, u64)>) -> Attempt {
-    Attempt::Granted(repaired.map_or(Grounds::Compared, |(from, bytes)| Grounds::Repaired { from, bytes }))
-}
-
-pub(super) fn diverged(seeker: &Seeker<'_>, tails: TailState, own: &Extent, other: &Extent) -> Attempt {
-    let cause = seeker.member().diverged(tails, own, other, clock::in_words);
-    let cause = cause.unwrap_or_else(|| admission::finding::COMPARING.with(&[("host", &seeker.partner)]));
-    let lacks = seeker.launch.role != Role::Slave;
-    Attempt::Waits(Pending { cause, end: Some(own.end), lacks })
-}
-
-/// Marks the store as not closed cleanly. Only then does RocketMQ build its queues and index over repaired messages
-/// (`DefaultMessageStore.isTempFileExist`, 4.5-5.5.0). Call it before the first byte is written. If the repair is
-/// killed, the next attempt may find both logs equal, and no sign that they were not.
-pub(super) async fn leave_open(seeker: &Seeker<'_>) -> Result<(), PairError> {
-    let store = seeker.store.root.clone();
-    Ok(seeker.log.with(move |_| commit_log::leave_open(&store)).await?)
-}
-
-/// Reports the progress of a repair now and then.
-struct Progress<'a> {
-    admission: &'a Admission,
-    seeker: &'a Seeker<'a>,
-    from: u64,
-    end: u64,
-    began: Instant,
-    told: Option<Instant>,
-}
-
-impl Progress<'_> {
-    fn tell(&mut self, reached: u64) {
-        if self.told.is_some_and(|told| told.elapsed() < TOLD_EVERY) {
-            return;
+    async fn truncate(&self, fork: u64, queues: &QueueForks) -> Result<(), LogError> {
+        let name = self.name();
+        // The master takes newer offsets from its slaves at each start.
+        if let Err(error) = delivered::move_back(&self.store.root, self.admission.account, queues) {
+            warn!(instance = %name, "{name} keeps its consumer offsets: {:#}", anyhow::Error::from(error));
         }
-        self.told = Some(Instant::now());
-        let (done, total) = (reached - self.from, self.end - self.from);
-        let left = self.began.elapsed().as_millis() as u64 * (total - done) / done.max(1) / 1000;
-        let cause = self.seeker.member().repairing(done, total, (done > 0).then_some(left));
-        let pending = Pending { cause, end: Some(self.from), lacks: self.seeker.launch.role != Role::Slave };
-        // A repair that cannot report its progress goes on all the same.
-        if let Err(error) = self.admission.wait(&self.seeker.launch.instance, &pending) {
-            tracing::warn!("{error:#}");
+        self.leave_open().await?;
+        self.log.with(move |files| files.truncate(fork)).await?;
+        self.forget_divergence();
+        Ok(())
+    }
+
+    /// Forgets that its log differed from another member's, because it has given up that part.
+    pub(super) fn forget_divergence(&self) {
+        // If a note stays, the next comparison of the running members removes it.
+        self.launch.partners.iter().for_each(|host| drop(divergence::note(self.launch, host).remove()));
+    }
+
+    /// Copies messages into a set-aside file. `is_resent`: the agent delivers them again by itself.
+    pub(super) async fn copy_out(&self, part: Part, is_resent: bool) -> anyhow::Result<SetAside> {
+        let (name, folder) = (self.name(), resend::folder(self.launch));
+        let (from, to) = (part.ranges.first().map_or(0, |it| it.start), part.ranges.last().map_or(0, |it| it.end));
+        files::make_directory(&folder, 0o750, None)?;
+        // Two branches may have the same offsets, but not the same time.
+        let file = folder.join(format!("{from:020}-{to:020}-{}.messages", part.newest.0));
+        let messages = self.log.copy_out(part.ranges, file.clone()).await?;
+        warn!(instance = %name, "{name}: its master cannot deliver {messages} messages from offset {from} on; they are kept in {}", file.display());
+        if is_resent {
+            files::write_file(&file.with_extension("messages.resend"), b"", 0o640, None)?;
         }
+        Ok(SetAside { from, bytes: to - from, messages, file })
+    }
+
+    /// Marks the store as not closed cleanly. Only then does RocketMQ build its queues and index over repaired messages
+    /// (`DefaultMessageStore.isTempFileExist`, 4.5-5.5.0). Call it before the first byte is written. If the repair is
+    /// killed, the next attempt may find both logs equal, and no sign that they were not.
+    pub(super) async fn leave_open(&self) -> Result<(), LogError> {
+        let store = self.store.root.clone();
+        self.log.with(move |_| commit_log::leave_open(&store)).await
     }
 }
 

@@ -2,7 +2,7 @@
 //! by itself if the slave's log ends before its master's begins, because RocketMQ would wait for ever. Otherwise a
 //! person orders it.
 
-use super::{Admission, channel::Channel, elected, read, seeker::Seeker};
+use super::{Admission, read, seeker::Seeker};
 use crate::{
     host::{
         clock,
@@ -10,27 +10,21 @@ use crate::{
     },
     resend,
     store::{
-        commit_log::{Comparison, LocalLog, Log, LogError, Pair, Side, compare},
+        commit_log::{LocalLog, Log, LogError, Pair, Side, compare},
         divergence, mark,
         set_aside::set_aside,
     },
     supervise,
-    sync::{PairError, RemoteLog},
 };
 use anyhow::{Context, bail};
 use rocketmq_agent_domain::{
-    admission::{
-        Lengths, enough,
-        finding::{NO_ROOM_FOR_RESYNC, RESYNC_WOULD_LOSE, SLAVE_TOO_SHORT},
-    },
+    admission::{enough, finding::NO_ROOM_FOR_RESYNC, surplus::Surplus},
     desired::launch::StoreFormat,
-    rocketmq::commit_log::{Extent, TailState},
+    rocketmq::commit_log::Extent,
     vocabulary::{Cause, HostName, InstanceName, Role, Size},
 };
 use std::{
     fs::{self, File, TryLockError},
-    io,
-    ops::Range,
     path::{Path, PathBuf},
 };
 use tracing::warn;
@@ -63,37 +57,13 @@ pub struct Resync {
     set_aside: Option<PathBuf>,
 }
 
-/// The parts of a slave's log that its master does not have.
-#[derive(Debug, Clone, Default, PartialEq, Eq)]
-pub struct Surplus {
-    /// Bytes before the start of the master's log.
-    pub older: u64,
-    /// From where the logs differ to the end of the slave's.
-    pub tail: Range<u64>,
-}
-
-impl Surplus {
-    pub fn size(&self) -> Size {
-        Size(self.older + (self.tail.end - self.tail.start))
-    }
-
-    /// Compares a slave's log with its master's. `own` must be older than `other`, so that a slave in sync is not longer.
-    async fn of<R, E>(pair: &Pair<'_, R>, own: &Extent, other: &Extent) -> Result<Self, E>
-    where
-        R: Log<Error = E> + Sync,
-        E: From<LogError>,
-    {
-        let Some(min) = own.min.filter(|_| !own.is_empty()) else { return Ok(Self::default()) };
-        let Some(theirs) = other.min.filter(|_| !other.is_empty() && other.file_size == own.file_size) else {
-            return Ok(Self { older: 0, tail: min..own.end });
-        };
-        let common = theirs.clamp(min, own.end)..own.end;
-        let from = match compare(pair, common.clone(), enough(Role::Master)).await? {
-            Comparison::Differs(TailState::MasterLacks { from: at } | TailState::Diverged { at, .. }) => at,
-            _ => other.end.max(common.start),
-        };
-        Ok(Self { older: common.start - min, tail: from.min(own.end)..own.end })
-    }
+async fn surplus<R, E>(pair: &Pair<'_, R>, own: &Extent, other: &Extent) -> Result<Surplus, E>
+where
+    R: Log<Error = E> + Sync,
+    E: From<LogError>,
+{
+    let tails = compare(pair, Surplus::common(own, other), enough(Role::Master)).await?.difference();
+    Ok(Surplus::of(own, other, tails))
 }
 
 impl Resync {
@@ -124,14 +94,6 @@ impl Drop for ResyncOrder {
     }
 }
 
-/// Whether a slave is resynced.
-pub(super) enum Renewal {
-    NotNeeded,
-    Waits(Cause),
-    /// The old store is in this folder.
-    Begun(PathBuf),
-}
-
 impl Admission {
     /// Checks whether a slave can be resynced from its master. Changes nothing.
     ///
@@ -139,20 +101,19 @@ impl Admission {
     /// The instance is no slave of a master, its master cannot be asked, or the disk has no room for a second copy.
     pub async fn can_resync(&self, name: &InstanceName) -> anyhow::Result<Resync> {
         let inventory = self.inventory()?;
-        let host = &inventory.desired.host;
-        let instance = inventory
-            .desired
-            .instance(name)
-            .with_context(|| text!("{host} has no instance {name}", "{host} 没有实例 {name}"))?;
-        let launch = &instance.launch;
-        let (master, counts) = match (&launch.store, launch.role) {
-            (_, Role::Slave) => (launch.partners.first().cloned(), true),
-            (Some(store), Role::Member) if store.format == StoreFormat::Epochs => {
-                elected::other_master(&inventory.desired, instance, store).await?
+        let seeker = Seeker::new(self, &inventory, name)?;
+        let (instance, launch, store) = (seeker.facts.instance, seeker.launch, seeker.store);
+        // `counts`: its master waits for it.
+        let (master, counts) = match launch.role {
+            Role::Slave => (launch.partners.first().cloned(), true),
+            Role::Member if store.format == StoreFormat::Epochs => {
+                let all = seeker.group().await?.in_sync;
+                let counts = all.iter().any(|it| it.host.is_none());
+                (all.into_iter().find(|it| it.is_master && it.is_alive).and_then(|it| it.host), counts)
             }
             _ => (None, true),
         };
-        let (Some(master), Some(store)) = (&master, &launch.store) else {
+        let Some(master) = &master else {
             bail!(text!(
                 "{name} is not a slave on this host: only a slave can copy its messages again",
                 "{name} 在这里不是从节点：只有从节点能重新复制它的消息"
@@ -165,30 +126,26 @@ impl Admission {
                 "agent 不能复制 {name} 的存储格式：请手动把它的存储移到一边"
             ));
         }
-        let channel = Channel::open(self, &inventory.cluster.topology, &inventory.desired, master, &store.broker)?;
-        let log = channel.log.context(text!(
+        let log = seeker.log_on(master).ok().context(text!(
             "the hosts share no secret: create one with `rocketmq-agent secret new`",
             "各主机没有共同的密钥：`rocketmq-agent secret new` 会生成一个"
         ))?;
-        let local = LocalLog::new(store.commit_log.clone(), self.account);
-        let (min, end, file_size) = local.with(|files| Ok((files.min(), files.end()?, files.file_size()))).await?;
+        let (local, own) = (seeker.log.clone(), seeker.log.extent().await?);
         let extent = log.extent().await.with_context(|| {
             text!("cannot ask the agent on {master} about its messages", "无法向 {master} 上的 agent 询问它的消息")
         })?;
-        if let Some(cause) = lacks_room(&store.root, &extent) {
+        if let Some(cause) = seeker.lacks_room(extent.length()) {
             bail!("{}; {}", cause.what, cause.fix);
         }
-        let size = length(&extent);
+        let size = Size(extent.length());
         let runs = supervise::occupant_of(launch)?.is_some();
-        let pair = Pair { local: &local, side: Side::Slave, remote: &log };
-        let own = Extent { min, end, file_size, ..extent.clone() };
-        let mut surplus = Surplus::of::<_, PairError>(&pair, &own, &extent).await?;
+        let mut surplus = surplus(&Pair { local: &local, side: Side::Slave, remote: log }, &own, &extent).await?;
         // The comparison looks only at the end of the logs, and a known difference may lie far before it.
         if let Some(known) = divergence::note(launch, master).read()? {
-            surplus.tail.start = surplus.tail.start.min(known.offset.max(min.unwrap_or_default()));
+            surplus.tail.start = surplus.tail.start.min(known.offset.max(own.min.unwrap_or_default()));
         }
-        let with_tail = Extent { end: extent.end + (surplus.tail.end - surplus.tail.start), ..extent };
-        let set_aside = lacks_room(&launch.directory, &with_tail).is_none().then(|| resend::folder(launch));
+        let with_tail = extent.length() + (surplus.tail.end - surplus.tail.start);
+        let set_aside = lacks_room(&launch.directory, with_tail).is_none().then(|| resend::folder(launch));
         let is_dispensable = !counts || extent.serving && divergence::note(launch, master).exists();
         Ok(Resync {
             master: master.clone(),
@@ -224,62 +181,43 @@ impl Admission {
     /// Returns whether a slave is to be resynced at its next start. Until then it has no permit.
     pub(super) fn is_to_resync(&self, name: &InstanceName) -> bool {
         let is_locked = |order: File| matches!(order.try_lock_shared(), Err(TryLockError::WouldBlock));
-        self.path(name, RESYNC).exists() || File::open(self.path(name, ORDER)).is_ok_and(is_locked)
+        self.is_resyncing(name) || File::open(self.path(name, ORDER)).is_ok_and(is_locked)
     }
 
-    /// Moves a slave's store aside, if that was ordered or if its log cannot be continued.
-    pub(super) async fn begin_anew(
-        &self,
-        seeker: &Seeker<'_>,
-        log: &RemoteLog,
-        own: &Extent,
-        other: &Extent,
-    ) -> Result<Renewal, PairError> {
-        let (name, store) = (&seeker.launch.instance, seeker.store.clone());
-        let root = store.root.clone();
-        let has_gap =
-            matches!(seeker.member().lengths(own, other), Lengths::Refused(cause) if SLAVE_TOO_SHORT.is(&cause));
-        if !has_gap && !self.is_to_resync(name) {
-            return Ok(Renewal::NotNeeded);
-        }
-        if let Some(cause) = lacks_room(store.commit_log.parent().unwrap_or(&root), other) {
-            return Ok(Renewal::Waits(cause));
-        }
-        if !self.path(name, RESYNC).exists() {
-            if !has_gap {
-                let pair = Pair { local: &seeker.log, side: Side::Slave, remote: log };
-                let tail = Surplus::of::<_, PairError>(&pair, own, other).await?.tail;
-                if !tail.is_empty() && read(&self.path(name, ORDER)).is_none_or(|from: u64| tail.start < from) {
-                    let size = Size(tail.end - tail.start);
-                    return Ok(Renewal::Waits(RESYNC_WOULD_LOSE.with(&[("size", &size), ("instance", name)])));
-                }
-            }
-            self.write(&self.path(name, RESYNC), &format!("set-aside-{}", clock::now().0))
-                .map_err(|error| LogError::Write { path: root.clone(), source: io::Error::other(error) })?;
-        }
-        let folder: String = read(&self.path(name, RESYNC)).unwrap_or_else(|| "set-aside".to_owned());
-        let there = root.join(&folder);
-        warn!(instance = %name, "{name}: its store was moved to {}, and it copies all messages again", there.display());
-        seeker
-            .log
-            .with(move |_| set_aside(&store, &folder).map_err(|source| LogError::Write { path: root, source }))
-            .await?;
-        let noted = mark::resync(seeker.launch).write(&clock::now());
-        noted.map_err(|error| LogError::Write { path: there.clone(), source: io::Error::other(error) })?;
-        self.keep_store(name);
-        Ok(Renewal::Begun(there))
+    pub(super) fn is_resyncing(&self, name: &InstanceName) -> bool {
+        self.path(name, RESYNC).exists()
+    }
+
+    pub(super) fn gives_up_from(&self, name: &InstanceName) -> Option<u64> {
+        read(&self.path(name, ORDER))
     }
 }
 
-/// Returns the size of a log's messages.
-fn length(log: &Extent) -> Size {
-    Size(log.end - log.min.unwrap_or(log.end))
+impl Seeker<'_> {
+    /// Moves the store aside. Returns its new folder.
+    pub(super) async fn set_store_aside(&self) -> anyhow::Result<PathBuf> {
+        let (name, store, note) = (self.name(), self.store.clone(), self.admission.path(self.name(), RESYNC));
+        let folder: String = read(&note).unwrap_or_else(|| format!("set-aside-{}", clock::now().0));
+        self.admission.write(&note, &folder)?;
+        let there = store.root.join(&folder);
+        warn!(instance = %name, "{name}: its store was moved to {}, and it copies all messages again", there.display());
+        self.log
+            .with(move |_| set_aside(&store, &folder).map_err(|source| LogError::Write { path: store.root, source }))
+            .await?;
+        mark::resync(self.launch).write(&clock::now())?;
+        self.admission.keep_store(name);
+        self.forget_divergence();
+        Ok(there)
+    }
+
+    pub(super) fn lacks_room(&self, bytes: u64) -> Option<Cause> {
+        lacks_room(self.store.commit_log.parent().unwrap_or(&self.store.root), bytes)
+    }
 }
 
 /// Returns the cause if a disk has no room for the master's messages beside its present content.
-fn lacks_room(store: &Path, master: &Extent) -> Option<Cause> {
+fn lacks_room(store: &Path, size: u64) -> Option<Cause> {
     let space = rustix::fs::statvfs(store).ok()?;
-    let Size(size) = length(master);
     let (free, needed) = (space.f_bavail * space.f_frsize, size + size / SHARE_OF_QUEUES);
     (free < needed).then(|| NO_ROOM_FOR_RESYNC.with(&[("free", &Size(free)), ("needed", &Size(needed))]))
 }
@@ -320,10 +258,9 @@ mod tests {
             let folders = [(); 2].map(|()| tempfile::tempdir().unwrap());
             let ((local, own), (remote, other)) = (log(folders[0].path(), slave), log(folders[1].path(), master));
             let pair = Pair { local: &local, side: Side::Slave, remote: &remote };
-            let surplus = Surplus::of(&pair, &own, &other).await.unwrap();
-            assert_eq!(surplus.size(), Size(size), "{slave} beside {master}");
+            assert_eq!(surplus(&pair, &own, &other).await.unwrap().size(), Size(size), "{slave} beside {master}");
             let later = Extent { min: Some(FILE), end: FILE + 100, ..other };
-            assert_eq!(Surplus::of(&pair, &own, &later).await.unwrap().older, own.end);
+            assert_eq!(surplus(&pair, &own, &later).await.unwrap().older, own.end);
         }
     }
 

@@ -1,125 +1,124 @@
-//! An instance that seeks its permit, what is remembered between two attempts, and the result of an attempt.
+//! An instance during one attempt: its store, its lock, and its channels to the other members.
 
+use super::{
+    Admission,
+    channel::{Channel, NoAnswer},
+};
 use crate::{
-    host::files::{self, FileError},
+    config::inventory::Inventory,
+    host::{clock, unprivileged},
+    rocketmq::remoting::RemotingError,
     store::{
-        branches,
-        commit_log::{LocalLog, LogError, Pair, Side, fork},
-        divergence, mark,
+        commit_log::{LocalLog, Pair, Side},
+        mark, rewind,
     },
-    sync::{PairError, RemoteLog},
+    sync::{AddressBook, LinkError, PairError, RemoteLog},
 };
+use anyhow::Context;
 use rocketmq_agent_domain::{
-    admission::{Grounds, Member, Pending},
-    desired::{
-        ExpectedBroker, Instance,
-        launch::{Launch, StoreIdentity},
-        send_fence,
-    },
-    placement::timeline::FIRST,
-    rocketmq::{commit_log::Extent, properties},
-    vocabulary::{Cause, HostName, Role},
+    admission::start::{Answer, Facts, Failure, Note, Peer, Removal, Request},
+    desired::launch::{Launch, StoreIdentity},
+    vocabulary::{HostName, InstanceName, Role},
 };
-use std::{collections::BTreeMap, time::Instant};
+use std::{collections::BTreeMap, fs::File, io, sync::Arc};
 
-/// What is remembered from one attempt to the next.
-#[derive(Debug, Default)]
-pub(super) struct Tries {
-    /// Since when other hosts have not answered.
-    pub silent: Option<Instant>,
-    /// The slave was asked to cut its log.
-    pub cut: bool,
-    /// What was taken back from the present member so far: the first offset and the number of bytes.
-    pub repaired: Option<(u64, u64)>,
-    /// The members that need not be asked again, by their hosts.
-    pub granted: BTreeMap<HostName, Grounds>,
-    /// How far its own log reached when they were asked. Their answers do not hold for a shorter log.
-    pub end: u64,
-    /// The timeline of the group in which they were asked.
-    pub timeline: u64,
-    /// The hosts share a secret or certificates, so their agents can compare logs.
-    pub has_channel: bool,
-    /// The last files of its log were found whole, or repaired.
-    pub is_checked: bool,
-    /// When the place of a difference was last scrubbed in vain.
-    pub scrubbed: Option<Instant>,
-    /// It has its place on this host.
-    pub is_seated: bool,
-    /// The cause that was reported last.
-    pub said: Option<Cause>,
-}
-
-impl Tries {
-    /// Returns how far the seeker's log reaches, and remembers that a member is asked about it.
-    pub async fn extent(&mut self, seeker: &Seeker<'_>) -> Result<Extent, LogError> {
-        let own = seeker.extent().await?;
-        self.end = self.end.max(own.end);
-        Ok(own)
-    }
-}
-
-/// The result of an attempt.
-pub(super) enum Attempt {
-    Granted(Grounds),
-    Waits(Pending),
-}
-
-/// The instance that needs a permit, and one of the members that it replicates with.
-pub(super) struct Seeker<'l> {
-    pub instance: &'l Instance,
-    pub launch: &'l Launch,
-    pub store: &'l StoreIdentity,
-    pub partner: &'l HostName,
+pub(super) struct Seeker<'s> {
+    pub admission: &'s Admission,
+    pub inventory: &'s Inventory,
+    pub facts: Facts<'s>,
+    pub launch: &'s Launch,
+    pub store: &'s StoreIdentity,
     pub log: LocalLog,
-    /// The timeline of its group that the store was last part of.
-    pub timeline: u64,
+    /// `None` without a secret or certificates.
+    pub book: Option<Arc<AddressBook>>,
+    pub lock: Option<File>,
+    channels: BTreeMap<HostName, Channel>,
 }
 
-impl Seeker<'_> {
-    pub fn member(&self) -> Member<'_> {
-        Member { instance: &self.launch.instance, role: self.launch.role, partner: self.partner }
+impl<'s> Seeker<'s> {
+    /// Returns one that can ask other hosts.
+    pub fn new(admission: &'s Admission, inventory: &'s Inventory, name: &InstanceName) -> anyhow::Result<Self> {
+        let (mut seeker, Inventory { cluster, desired, .. }) = (Self::local(admission, inventory, name)?, inventory);
+        seeker.book = AddressBook::find(desired.host.clone(), &cluster.topology, &admission.settings)?;
+        seeker.facts.has_channel = seeker.book.is_some();
+        for host in &seeker.launch.partners {
+            let channel = Channel::open(seeker.book.clone(), &cluster.topology, desired, host, &seeker.store.broker)?;
+            seeker.channels.insert(host.clone(), channel);
+        }
+        Ok(seeker)
     }
 
-    /// Returns how far its own log reaches.
-    pub async fn extent(&self) -> Result<Extent, LogError> {
-        let role = self.launch.role;
-        let read = self.log.with(move |files| Ok((files.min(), files.end()?, files.file_size())));
-        let (min, end, file_size) = read.await?;
-        let newest = self.instance.broker.as_ref().map_or(FIRST, ExpectedBroker::newest_timeline);
-        let timeline = self.timeline;
-        Ok(Extent { role, min, end, file_size, timeline, newest, ..Extent::default() })
+    /// Returns one that needs no secret.
+    pub fn local(admission: &'s Admission, inventory: &'s Inventory, name: &InstanceName) -> anyhow::Result<Self> {
+        let (host, cluster) = (&inventory.desired.host, &inventory.cluster);
+        let found = inventory.desired.instance(name).and_then(|it| Some((it, it.launch.store.as_ref()?)));
+        let (instance, store) =
+            found.with_context(|| text!("{host} has no broker {name}", "{host} 没有 broker {name}"))?;
+        let (launch, placement, policy) = (&instance.launch, &cluster.placement, cluster.topology.sync);
+        let timeline = mark::timeline(launch)?;
+        let facts =
+            Facts { host, instance, placement, policy, timeline, has_channel: false, in_words: clock::in_words };
+        let log = LocalLog::new(store.commit_log.clone(), admission.account);
+        Ok(Self { admission, inventory, facts, launch, store, log, book: None, lock: None, channels: BTreeMap::new() })
     }
 
-    /// Returns where it began branches as a master that the other member has not joined.
-    pub fn forks(&self) -> Vec<u64> {
-        branches::of(self.launch).unwrap_or_default().forks(self.partner)
+    pub fn name(&self) -> &'s InstanceName {
+        &self.launch.instance
     }
 
-    /// Returns the fork of the other member behind which its own log has another branch.
-    pub async fn departure(&self, log: &RemoteLog, own: &Extent, other: &Extent) -> Result<Option<u64>, PairError> {
-        fork(&Pair { local: &self.log, side: Side::Slave, remote: log }, &other.forks, other, own).await
+    pub fn channel(&self, host: &HostName) -> Result<&Channel, LinkError> {
+        self.channels.get(host).ok_or(LinkError::NoAddress)
     }
 
-    /// Forgets that its log differed from the other member's, because it has given up that part.
-    pub fn forget_divergence(&self) {
-        // If the note stays, the next comparison of the running members removes it.
-        let _ = divergence::note(self.launch, self.partner).remove();
+    pub fn log_on(&self, host: &HostName) -> Result<&RemoteLog, LinkError> {
+        self.channel(host)?.log.as_ref().ok_or(LinkError::NoAddress)
     }
 
-    /// Returns whether its store was not closed cleanly.
-    pub async fn is_unclean(&self) -> Result<bool, LogError> {
-        let abort = self.store.abort();
-        self.log.with(move |_| Ok(abort.exists())).await
+    pub fn pair(&self, peer: &Peer) -> Result<Pair<'_, RemoteLog>, LinkError> {
+        let side = if peer.own_role == Role::Slave { Side::Slave } else { Side::Master };
+        Ok(Pair { local: &self.log, side, remote: self.log_on(&peer.host)? })
+    }
+
+    /// Works in the store as its account.
+    pub fn in_store<T: Send>(&self, work: impl FnOnce(&StoreIdentity) -> T + Send) -> io::Result<T> {
+        unprivileged::run(self.admission.account, || work(self.store))
+    }
+
+    pub async fn perform(&mut self, request: Request) -> Result<Answer, Failure> {
+        let answer = match request {
+            Request::Ask(question) => self.answer(question).await,
+            Request::Repair(repair) => self.repair(repair).await,
+            Request::SetAside(Removal::Messages { part, is_resent }) => {
+                self.copy_out(part, is_resent).await.map(Answer::File)
+            }
+            Request::SetAside(Removal::Store) => self.set_store_aside().await.map(Answer::Folder),
+            Request::Note(note) => self.note(note).await.map(|()| Answer::Done),
+        };
+        answer.map_err(failure)
+    }
+
+    async fn note(&self, note: Note) -> anyhow::Result<()> {
+        match note {
+            Note::MayLackMessages => mark::may_lack_messages(self.launch)?,
+            Note::Wait(pending) => self.admission.wait(self.name(), &pending)?,
+            Note::Rewind(order) => self.order_rewind(order, None)?,
+            Note::InheritedRewind(order) => rewind::order(self.launch, order)?,
+            Note::RewindOfMaster(host, fork) => self.log_on(&host)?.rewind(fork).await?,
+        }
+        Ok(())
     }
 }
 
-/// Returns whether an instance's broker.conf is written for its new role. The broker would start with whatever role is in
-/// the file.
-pub(super) fn is_rendered(instance: &Instance) -> Result<bool, FileError> {
-    let conf = properties::parse(&files::read(&send_fence::conf(instance))?.unwrap_or_default());
-    let is_slave = conf.get("brokerRole").map(|role| role == "SLAVE");
-    let has_role = is_slave.is_none_or(|is_slave| is_slave == (instance.launch.role == Role::Slave));
-    let is_held = mark::settles_until(instance).is_none() || send_fence::says_so(&conf);
-    let has_mode = conf.contains_key("enableControllerMode") == (instance.launch.role == Role::Member);
-    Ok(has_role && has_mode && is_held)
+fn failure(error: anyhow::Error) -> Failure {
+    let link = match error.downcast_ref() {
+        Some(PairError::Other(link)) => Some(link),
+        _ => error.downcast_ref::<LinkError>(),
+    };
+    let why = text!("{error:#}", "{error:#}");
+    match link {
+        Some(LinkError::Older) => Failure::Older,
+        Some(link) => Failure::Silence(link.in_words()),
+        None if error.is::<RemotingError>() || error.is::<NoAnswer>() => Failure::Silence(why),
+        None => Failure::Own(why),
+    }
 }

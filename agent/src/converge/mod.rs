@@ -2,6 +2,7 @@
 //! the facts of the probe. Each process has a task of its own, which ends with it. Slow work runs beside the writes of
 //! its configuration, so that a silent host cannot delay a fence.
 
+pub mod agreement;
 mod broker;
 pub mod election;
 mod epochs;

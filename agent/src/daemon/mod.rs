@@ -32,7 +32,7 @@ use crate::{
         settings::{OnExit, Settings},
     },
     control::Leave,
-    converge,
+    converge::{self, agreement},
     events::{Events, Trends},
     host::{
         accounts::{self, Account},
@@ -40,8 +40,7 @@ use crate::{
     },
     http::{self, Heartbeat},
     notify::Notifier,
-    operations,
-    probe::{self, agreement},
+    operations, probe,
     reconcile::{Channels, Goal, Hangs, Installer, Journal, Reconciler},
     rocketmq::distribution,
     rollout, scrub,

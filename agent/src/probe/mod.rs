@@ -1,7 +1,6 @@
 //! Asks RocketMQ itself, beside the loop: this host's instances, every NameServer, and the other member of each group.
 //! Publishes [`Services`], where each fact names the process that it is about.
 
-pub mod agreement;
 mod answers;
 pub mod consumers;
 mod controllers;

@@ -5,14 +5,18 @@
 use super::{Goal, Reconciler};
 use crate::{
     admission::Admission,
+    converge::agreement,
     host::clock,
-    probe::agreement,
     store::{branches, divergence, lost_tables, mark, rewind, scrub},
     supervise::Supervisor,
 };
 use rocketmq_agent_domain::{
-    admission::{Grounds, finding::LOGS_NOT_COMPARED},
-    desired::{Instance, launch::Launch},
+    admission::{
+        Grounds,
+        finding::LOGS_NOT_COMPARED,
+        running::{Exit, beside_longer_slave},
+    },
+    desired::Instance,
     health::{
         finding::{LEASE_ENDED, SLAVE_AHEAD},
         report::{HostReport, InstanceReport, State},
@@ -97,9 +101,10 @@ impl<S: Supervisor> Reconciler<S> {
                     .unwrap_or_else(|error| warn!(instance = %name, "{name}: {error:#}"));
             }
             let Some(cause) = instance.reasons.iter().find(|cause| SLAVE_AHEAD.is(cause)) else { continue };
-            match instance.role {
-                Role::Slave => self.end_for_comparison(instance, cause).await,
-                Role::Master if self.is_to_be_compared(launch) => {
+            let grounds = self.admission.permit(name).map(|permit| permit.grounds);
+            match beside_longer_slave(instance.role, grounds.as_ref(), branches::is_open(launch)) {
+                Some(Exit::Kill) => self.end_for_comparison(instance, cause).await,
+                Some(Exit::Stop) => {
                     self.stop_for_comparison(observed, name, "its slave has more than it", Some(cause)).await;
                 }
                 _ => {}
@@ -130,12 +135,6 @@ impl<S: Supervisor> Reconciler<S> {
         if let Some(Err(error)) = slave.map(|slave| mark::is_in_sync(&slave.launch)) {
             warn!(instance = %instance.instance, "{}: {:#}", instance.instance, anyhow::Error::from(error));
         }
-    }
-
-    /// Returns false if a person has given up what the slave has, or if the slave is to leave its branch.
-    fn is_to_be_compared(&self, launch: &Launch) -> bool {
-        let permit = self.admission.permit(&launch.instance);
-        permit.is_none_or(|permit| permit.grounds != Grounds::LossAccepted) && !branches::is_open(launch)
     }
 
     async fn end_for_comparison(&self, instance: &InstanceReport, cause: &Cause) {

@@ -22,10 +22,13 @@ pub use observe::{Processes, observe, processes};
 
 use crate::{
     admission::Admission,
-    converge::fences::{self, HostFences},
+    converge::{
+        agreement,
+        fences::{self, HostFences},
+    },
     events::{Events, Trends},
     host::{accounts::Account, clock},
-    probe::{Pids, Services, agreement, consumers},
+    probe::{Pids, Services, consumers},
     resend,
     store::{alone, offsets, state},
     supervise::{Supervisor, SupervisorError},

@@ -4,7 +4,7 @@
 //! Nothing can be committed while the other host is silent, so a branch has an id instead of the next number. A
 //! committed promotion outranks every branch. Otherwise the placed master's branch wins.
 
-use super::finding::OWN_TIMELINE;
+use super::{finding::OWN_TIMELINE, rewind::QueueForks};
 use crate::{
     rocketmq::commit_log::Extent,
     vocabulary::{Cause, HostName, Timestamp},
@@ -101,6 +101,34 @@ pub fn tail(fork: u64, master: &Extent, slave_end: u64) -> Tail {
         (true, false) => Tail::Harmless,
         (true, true) => Tail::Compare(from..slave_end.min(master.end).min(from + SAMPLE)),
     }
+}
+
+/// Some messages of a log.
+#[derive(Debug, Clone, Default, PartialEq, Eq)]
+pub struct Part {
+    pub ranges: Vec<Range<u64>>,
+    /// When the last one was stored.
+    pub newest: Timestamp,
+}
+
+impl Part {
+    pub fn add(&mut self, message: Range<u64>, stored_at: Timestamp) {
+        self.newest = stored_at;
+        match self.ranges.last_mut().filter(|last| last.end == message.start) {
+            Some(last) => last.end = message.end,
+            None => self.ranges.push(message),
+        }
+    }
+}
+
+/// The messages behind a fork that the other log does not have.
+#[derive(Debug, Clone, Default, PartialEq, Eq)]
+pub struct LostBranch {
+    /// Those that were stored up to a given time.
+    pub early: Part,
+    pub late: Part,
+    /// Where their queues stood at the fork.
+    pub queues: QueueForks,
 }
 
 #[cfg(test)]

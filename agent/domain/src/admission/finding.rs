@@ -81,6 +81,11 @@ findings! {
         "start {host}: the master then fetches the rest. To give it up: `rocketmq-agent start {instance} --accept-loss`"
         => "它的 commit log 比以前至少短 {size}，而主机 {host} 没有说明它的从节点有什么：{why}",
         "启动 {host}，主节点就会取回其余的消息。要放弃它们：`rocketmq-agent start {instance} --accept-loss`";
+    STORE_SHORT: "store-older",
+        "its commit log is at least {size} shorter than it once was, and the member on host {host} does not have the rest",
+        "restore a newer copy of its store. To give the rest up: `rocketmq-agent start {instance} --accept-loss`"
+        => "它的 commit log 比以前至少短 {size}，而主机 {host} 上的成员也没有其余的部分",
+        "恢复它的存储的较新副本。要放弃其余的消息：`rocketmq-agent start {instance} --accept-loss`";
     SECOND_MASTER: "second-master",
         "the broker at {address} is the master of its group, so it does not start as a second one",
         "start rocketmq-agent on {host}: this host then gets the newer cluster file"

@@ -10,8 +10,11 @@ pub mod elected;
 pub mod finding;
 pub mod offsets;
 pub mod rewind;
+pub mod running;
 pub mod seat;
 pub mod silence;
+pub mod start;
+pub mod surplus;
 pub mod unread;
 
 use crate::{

@@ -2,7 +2,7 @@
 //! slave continues at its own end, whatever its log holds.
 
 use crate::{
-    admission::Tries,
+    admission::Search,
     elections::Quorum,
     world::{TICK, World, index},
 };
@@ -143,7 +143,9 @@ pub struct Unit {
     pub permit: Option<Grounds>,
     /// What its permit waits for.
     pub pending: Option<Cause>,
-    pub tries: Tries,
+    pub search: Search,
+    /// A person has said that no other host has its place.
+    pub keeps_place: bool,
 }
 
 impl Unit {
@@ -177,7 +179,7 @@ impl Unit {
 
     /// Stops it, so that its log is compared before its next start.
     pub fn revoke(&mut self, now: Duration) {
-        (self.permit, self.tries) = (None, Tries::default());
+        (self.permit, self.search) = (None, Search::default());
         self.stop(now);
     }
 }
@@ -282,7 +284,10 @@ impl World {
         let from = self.hosts[slave].units[group].store.log.len();
         let batch: Vec<usize> =
             self.hosts[master].units[group].store.log.iter().skip(from).take(BATCH).copied().collect();
-        self.unit_mut(slave, group).store.log.extend(batch);
+        let offset = self.hosts[master].units[group].store.offset;
+        let store = &mut self.unit_mut(slave, group).store;
+        store.log.extend(batch);
+        store.offset = offset;
     }
 
     /// Returns the host of a slave that the master on this host counts.

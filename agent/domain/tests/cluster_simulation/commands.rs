@@ -7,7 +7,7 @@ use crate::{
     world::{Host, TICK, World, index},
 };
 use rocketmq_agent_domain::{
-    admission::Grounds,
+    admission::start::Grant,
     cluster_file::release::NamedRelease,
     health::{drained::late, service::Service},
     operations::{
@@ -356,12 +356,14 @@ impl World {
         let unit = self.hosts[at].units.get_mut(name)?;
         match order {
             Order::Start => unit.is_held = false,
-            Order::Admit => unit.tries.is_seated = true,
+            Order::Admit => unit.keeps_place = true,
             Order::RestartNow => unit.stop(now),
             Order::AcceptLoss => {
                 lost_by_start(instance.launch.role, unit.pending.as_ref()?)?;
+                let (end, goal) = (unit.store.end(), self.hosts[at].applied.clone());
+                let grant = Grant::by_hand(&self.start_facts(at, (&goal, &desired), name), end)?;
                 self.waive_group(name, Some(at));
-                self.grant(at, instance, Grounds::LossAccepted);
+                self.grant(at, name, instance.launch.role, grant);
             }
         }
         self.count(&format!("$ {order:?} instance"));

@@ -7,7 +7,11 @@ use crate::{
     world::{World, index},
 };
 use rocketmq_agent_domain::{
-    admission::{Grounds, offsets::Offsets, rewind::QueueForks},
+    admission::{
+        offsets::Offsets,
+        rewind::QueueForks,
+        running::{self, BranchStep, EndWatch},
+    },
     desired::Instance,
     health::{
         self,
@@ -23,9 +27,9 @@ use rocketmq_agent_domain::{
     rocketmq::online::FENCED,
     rollout,
     runtime::{self, Action, Fencing, Memory},
-    vocabulary::{Fact, HostName, Role, Size},
+    vocabulary::{Cause, Fact, HostName, Role, Size},
 };
-use std::{collections::BTreeMap, time::Duration};
+use std::collections::BTreeMap;
 
 /// What an agent remembers about one process.
 #[derive(Clone, Default)]
@@ -33,20 +37,7 @@ pub struct Gate {
     pid: u32,
     memory: Memory,
     fencing: Fencing,
-    /// When it last noted the end of a master's log, and that end.
-    sighting: (Duration, u64),
-}
-
-impl Gate {
-    /// Returns how much of a master's log is surely on its disk, as `admission/memory.rs` does.
-    fn sure_end(&mut self, now: Duration, end: u64) -> u64 {
-        let (at, before) = self.sighting;
-        if before > 0 && now < at + Duration::from_secs(60) {
-            return 0;
-        }
-        self.sighting = (now, end);
-        before.max(end.min(1))
-    }
+    ends: EndWatch,
 }
 
 impl World {
@@ -81,7 +72,7 @@ impl World {
                 self.compare_running(at, instance);
                 self.resend(at, instance);
                 let (now, store) = (self.now, &mut self.unit_mut(at, name).store);
-                store.reached = store.reached.max(gate.sure_end(now, store.end()));
+                store.reached = store.reached.max(gate.ends.see(pid, store.end(), now).unwrap_or_default());
             }
             Some(ServiceFacts::Broker(_)) => self.resend(at, instance),
             _ => gate.memory.observe_silence(|| self.hosts[at].units[name].file.clone()),
@@ -118,17 +109,22 @@ impl World {
         report.rollout = host.agent.turns.get(name).cloned();
         rollout::excuse_pending_restart(&mut report);
         health::drained::judge(host.drained(), instance, facts, (clock, |_| String::new()), &mut report);
-        if report.role == Role::Slave {
-            let has_all = self.hosts[at].agent.master_ends.is_reached(&report);
-            let (now, unit) = (self.now, self.unit_mut(at, name.as_str()));
-            if has_all {
-                unit.store.in_sync_at = Some(clock);
-            } else if let Some(cause) = report.reasons.iter().find(|cause| SLAVE_AHEAD.is(cause)) {
-                unit.store.lacks = Some(cause.clone());
-                unit.revoke(now);
-            }
+        if report.role == Role::Slave && self.hosts[at].agent.master_ends.is_reached(&report) {
+            self.unit_mut(at, name.as_str()).store.in_sync_at = Some(clock);
+        }
+        if let Some(cause) = report.reasons.iter().find(|cause| SLAVE_AHEAD.is(cause)) {
+            self.keep_apart(at, name.as_str(), report.role, cause);
         }
         report
+    }
+
+    fn keep_apart(&mut self, at: usize, name: &str, role: Role, cause: &Cause) {
+        let (now, unit) = (self.now, self.unit_mut(at, name));
+        let exit = running::beside_longer_slave(role, unit.permit.as_ref(), unit.store.branches.is_open());
+        if exit.is_some() && unit.process.is_some() {
+            unit.store.lacks = Some(cause.clone());
+            unit.revoke(now);
+        }
     }
 
     fn fences(&self, at: usize, instance: &Instance) -> fence::Facts {
@@ -230,20 +226,17 @@ impl World {
         let Some(extent) = self.extent_of(at, other, name) else { return };
         let (unit, slave) = (&self.hosts[at].units[name], &self.hosts[other].units[name]);
         let forks = unit.store.branches.forks(partner);
-        if extent.role != Role::Slave || extent.timeline != unit.store.timeline() {
+        if forks.is_empty() {
+            if let Some(ahead) = running::lead_of_stopped(&extent, unit.store.end(), unit.store.timeline()) {
+                self.keep_apart(at, name, Role::Master, &SLAVE_AHEAD.with(&[("ahead", &Size(ahead))]));
+            }
             return;
         }
-        if forks.is_empty() {
-            if extent.end > unit.store.end() && unit.permit != Some(Grounds::LossAccepted) {
-                let ahead = Size(extent.end - unit.store.end());
-                let unit = self.unit_mut(at, name);
-                unit.store.lacks = Some(SLAVE_AHEAD.with(&[("ahead", &ahead)]));
-                unit.revoke(now);
-            }
-        } else if crate::admission::departure(&forks, (&unit.store, true), &slave.store).is_none() {
-            self.unit_mut(at, name).store.branches.close(partner);
-        } else if extent.running {
-            self.unit_mut(other, name).revoke(now);
+        let fork = crate::admission::departure(&forks, (&unit.store, true), &slave.store);
+        match running::open_branch(&extent, unit.store.timeline(), fork.map(|fork| fork as u64 * MESSAGE)) {
+            BranchStep::Close => self.unit_mut(at, name).store.branches.close(partner),
+            BranchStep::RestartSlave => self.unit_mut(other, name).revoke(now),
+            BranchStep::Wait => {}
         }
     }
 

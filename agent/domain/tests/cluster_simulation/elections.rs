@@ -1,21 +1,20 @@
-//! A model of RocketMQ's controllers and of the members that follow them. The product decides how a member gets to its
-//! start (`admission::elected::way`); the steps of each way are a model of `agent/src/admission/elected.rs`.
+//! A model of RocketMQ's controllers and of the members that follow them.
 
 use crate::{
-    admission::{Attempt, Seeker, common, order_rewind},
+    admission::common,
     broker::Process,
     probe::fact,
+    requests::{Seeker, heard},
     world::{World, index},
 };
 use rocketmq_agent_domain::{
     admission::{
-        Grounds,
-        elected::{Known, Way, way},
-        finding,
+        elected::Known,
+        rewind::Rewind,
+        start::{Failure, Group},
     },
     desired::{Elections, Instance},
     health::facts::{ControllerFacts, MemberFacts, PartnerFacts, SyncState},
-    placement::timeline::Timeline,
     vocabulary::{Fact, Role},
 };
 use std::{
@@ -168,7 +167,7 @@ impl World {
         let could_fix = has_leader && election.is_some();
         process.quorum.looks = if is_due { process.quorum.looks + u32::from(could_fix) } else { 0 };
         if let Some(fork) = election.and_then(|it| it.fork.take()) {
-            order_rewind(&mut unit.store, fork, clock);
+            unit.store.order(Rewind::to(fork, clock));
         }
     }
 
@@ -198,68 +197,30 @@ impl World {
         MemberFacts { others: others.collect(), sync: Some(sync), epochs: None }
     }
 
-    fn in_sync(&self, seeker: &Seeker<'_>) -> Vec<Known> {
-        let Some(election) = self.elections.get(seeker.name) else { return Vec::new() };
-        let known = |id: &u64| {
-            let host = (election.hosts[id] == seeker.other).then(|| seeker.member.partner.clone());
-            let is_alive = host.is_some() && self.is_alive(seeker.name, *id);
-            Known { id: *id, host, is_alive, is_master: election.master == Some(*id) }
+    pub fn group(&self, &Seeker { at, other, name, .. }: &Seeker<'_>) -> Result<Group, Failure> {
+        heard(self.leader(at))?;
+        let Some(Election { hosts, master, in_sync, .. }) = self.elections.get(name) else {
+            return Ok(Group::default());
         };
-        election.in_sync.iter().map(known).collect()
-    }
-
-    /// Makes one attempt for a member. `seeker` takes it for a master.
-    pub fn ask_controllers(&mut self, seeker: &Seeker<'_>, instance: &Instance, missed: Option<&Timeline>) -> Attempt {
-        self.leader(seeker.at).map_or_else(|| seeker.waits(&finding::WAITS_FOR_CONTROLLERS), |_| Ok(Grounds::Clean))?;
-        let (store, other) = (self.stores(seeker).0, self.extent_of(seeker.at, seeker.other, seeker.name));
-        let (id, is_whole) = (store.id.filter(|_| missed.is_none()), !store.is_unclean && missed.is_none());
-        let has_begun = other.as_ref().zip(missed).is_some_and(|(other, missed)| other.timeline >= missed.number);
-        let founding = missed.filter(|it| index(&it.from) == seeker.at && !has_begun);
-        let grounds = match (way(&self.in_sync(seeker), id, is_whole), founding) {
-            (_, Some(missed)) => self.found(seeker, missed),
-            (Way::Follow(_), _) if missed.is_some() && !has_begun => seeker.waits(&finding::WAITS_FOR_NEW_MASTER),
-            (Way::Follow(_), _) => self.follow(seeker, other.is_some()),
-            (Way::Start, _) if missed.is_none() => Ok(Grounds::Clean),
-            (Way::Fetch(hosts), _) => match other.filter(|_| !hosts.is_empty()) {
-                Some(other) if other.running => seeker.waits(&finding::COMPARING),
-                Some(other) => self.compare(seeker, &other),
-                None if hosts.is_empty() => Ok(Grounds::Compared),
-                None => self.on_silence(seeker),
+        let known = |id: &u64| {
+            let host = (hosts[id] == other).then(|| self.hosts[other].name.clone());
+            Known {
+                id: *id,
+                is_alive: host.is_some() && self.is_alive(name, *id),
+                host,
+                is_master: *master == Some(*id),
             }
-            .inspect(|_| self.order_rewind(seeker)),
-            (Way::LeaveSet, _) => seeker.waits(&finding::WAITS_TO_LEAVE_SET),
-            _ => seeker.waits(&finding::WAITS_FOR_ELECTION),
-        }?;
-        let store = &mut self.unit_mut(seeker.at, instance.launch.instance.as_str()).store;
-        store.id.take_if(|_| missed.is_some());
-        Ok(grounds)
+        };
+        let (in_sync, ids) = (in_sync.iter().map(known).collect(), hosts.keys().copied().collect());
+        Ok(Group { in_sync, ids, master: *master, hears_master: master.is_some_and(|id| self.is_alive(name, id)) })
     }
 
-    fn order_rewind(&mut self, seeker: &Seeker<'_>) {
-        let (clock, store) = (self.clock(seeker.at), &mut self.unit_mut(seeker.at, seeker.name).store);
-        order_rewind(store, store.end(), clock);
+    pub fn depose(&mut self, group: &str) {
+        self.elections.get_mut(group).unwrap().master = None;
     }
 
-    fn follow(&mut self, seeker: &Seeker<'_>, agent_answers: bool) -> Attempt {
-        let (own, theirs) = self.stores(seeker);
-        let shared = common(own, theirs);
-        if !agent_answers && shared < own.log.len() {
-            return seeker.waits(&finding::NO_PREFIX);
-        }
-        self.unit_mut(seeker.at, seeker.name).store.rewind = None;
-        Ok(self.leave_branch(seeker, shared, false))
-    }
-
-    fn found(&mut self, seeker: &Seeker<'_>, missed: &Timeline) -> Attempt {
-        let grounds = self.rejoin(seeker, missed)?;
-        let mut ids = self.elections.get(seeker.name).into_iter().flat_map(|it| it.hosts.keys());
-        if ids.any(|id| self.is_alive(seeker.name, *id)) {
-            return seeker.waits(&finding::WAITS_FOR_CONTROLLERS);
-        }
-        self.elections.remove(seeker.name);
-        if missed.lost.is_some() || self.stores(seeker).0.is_unclean {
-            self.order_rewind(seeker);
-        }
-        Ok(grounds)
+    /// The controllers refuse to forget a member that is alive.
+    pub fn forget(&mut self, group: &str, ids: &[u64]) -> Result<(), Failure> {
+        heard(ids.iter().all(|id| !self.is_alive(group, *id)).then(|| drop(self.elections.remove(group))))
     }
 }

@@ -15,6 +15,7 @@ mod elections;
 mod liveness;
 mod probe;
 mod register;
+mod requests;
 mod schedule;
 mod second_faults;
 mod terminal;
@@ -136,7 +137,15 @@ fn conversions_and_faults_lose_no_message_and_leave_no_dead_end() {
 
 #[test]
 fn second_faults_make_no_empty_or_second_master_and_leave_no_dead_end() {
-    let expected = ["short store", "repair interrupted", "branch left", "fence CutOff", "clock set back in a turn"];
+    let expected = [
+        "short store",
+        "older store",
+        "store cut under a start",
+        "repair interrupted",
+        "branch left",
+        "fence CutOff",
+        "clock set back in a turn",
+    ];
     check((schedule::cluster, second_faults::play), 4, &expected);
 }
 

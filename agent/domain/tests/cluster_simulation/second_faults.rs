@@ -20,9 +20,18 @@ pub fn play(world: &mut World, seed: u64) -> Checked {
     let (group, placement) = (world.any_group(), world.placement());
     let (master, slave) = (placement.master(&group).unwrap(), &placement.slaves(&group).next().unwrap().host);
     let pair = Pair { group: group.to_string(), master: index(master), slave: index(slave) };
-    let stories =
-        [short_store, broken_repair, unwatched_fork, lone_master, drained_survivor, early_clock, lost_upgrade];
-    stories[seed as usize % stories.len()](world, &pair)?;
+    let stories = [
+        short_store,
+        broken_repair,
+        unwatched_fork,
+        lone_master,
+        drained_survivor,
+        early_clock,
+        lost_upgrade,
+        older_store,
+        store_under_start,
+    ];
+    stories[seed as usize / 3 % stories.len()](world, &pair)?;
     world.recover()
 }
 
@@ -38,6 +47,43 @@ fn short_store(world: &mut World, Pair { group, master, slave }: &Pair) -> Check
     world.run(40)?;
     world.unit_mut(*master, group).store = store;
     Ok(())
+}
+
+/// The master acknowledges alone, and boots with an older store. Its slave is back, and lacks the rest too.
+fn older_store(world: &mut World, Pair { group, master, slave }: &Pair) -> Checked {
+    world.switch_off(*slave, true);
+    world.run(60)?;
+    world.switch_off(*master, true);
+    let (store, shared) = (world.unit_mut(*master, group).store.clone(), world.unit_mut(*slave, group).store.log.len());
+    let length = world.random.usize(1..shared + 5);
+    world.unit_mut(*master, group).store.cut(length);
+    world.event(*master, "older store");
+    world.boot(*slave);
+    world.run(20)?;
+    if world.random.bool() {
+        world.kill_agent(*slave);
+    }
+    world.boot(*master);
+    world.run(40)?;
+    world.switch_off(*master, true);
+    world.unit_mut(*master, group).store = store;
+    Ok(())
+}
+
+/// The master's store is emptied or restored between two steps of its start. Its slave has all messages.
+fn store_under_start(world: &mut World, Pair { group, master, .. }: &Pair) -> Checked {
+    world.switch_off(*master, true);
+    world.run(3)?;
+    world.has_slow_answers = true;
+    world.boot(*master);
+    world.run(1)?;
+    let lost = if world.random.bool() { usize::MAX } else { world.random.usize(1..30) };
+    let unit = world.unit_mut(*master, group);
+    if unit.permit.is_none() {
+        unit.store.cut(unit.store.log.len().saturating_sub(lost));
+        world.event(*master, "store cut under a start");
+    }
+    world.run(20)
 }
 
 /// The slave's host goes while the master takes its tail back, and the master's host boots once more.

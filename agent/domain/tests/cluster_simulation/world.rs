@@ -107,6 +107,8 @@ pub struct World {
     pub elections: BTreeMap<String, Election>,
     /// Instances of this release end before they answer.
     pub broken_release: Option<Version>,
+    /// Comparisons and the answers of brokers take a tick.
+    pub has_slow_answers: bool,
     pub last_pid: u32,
     pub tally: Tally,
     pub trace: Vec<String>,
@@ -130,6 +132,7 @@ impl World {
             clients: Clients::default(),
             elections: BTreeMap::new(),
             broken_release: None,
+            has_slow_answers: false,
             last_pid: 0,
             tally: Tally::new(),
             trace: Vec::new(),

@@ -8,7 +8,7 @@ use crate::{
 };
 use bytes::Bytes;
 use rocketmq_agent_domain::{
-    admission::rewind::QueueForks,
+    admission::{branch::LostBranch, rewind::QueueForks},
     rocketmq::commit_log::{Frame, frame},
     vocabulary::Timestamp,
 };
@@ -58,67 +58,42 @@ fn read(files: &Files, range: Range<u64>) -> Result<(Vec<Entry>, u64), LogError>
     Ok((entries, next))
 }
 
-/// Some messages of a log.
-#[derive(Debug, Default, PartialEq, Eq)]
-pub struct Part {
-    pub ranges: Vec<Range<u64>>,
-    /// When the last one was stored.
-    pub newest: Timestamp,
-}
-
-impl Part {
-    fn add(&mut self, entry: &Entry) {
-        self.newest = entry.stored_at;
-        match self.ranges.last_mut().filter(|last| last.end == entry.offset) {
-            Some(last) => last.end = entry.end(),
-            None => self.ranges.push(entry.offset..entry.end()),
-        }
-    }
-}
-
-/// The messages behind a fork that the other log does not have.
-#[derive(Debug, Default, PartialEq, Eq)]
-pub struct Tail {
-    /// Those that were stored up to a given time.
-    pub early: Part,
-    pub late: Part,
-    /// Where their queues stood at the fork.
-    pub queues: QueueForks,
-}
-
-impl Tail {
-    /// Finds them in a range of this host's log. A slave that went on replicating also has messages of the other log
-    /// there. Without a time, all are late.
-    ///
-    /// # Errors
-    /// One of the logs cannot be read.
-    pub async fn survey<R, E>(own: &LocalLog, other: &R, range: Range<u64>, time: Option<Timestamp>) -> Result<Self, E>
-    where
-        R: Source<Error = E>,
-        E: From<LogError>,
-    {
-        let (mut tail, mut at) = (Self::default(), range.start);
-        while at < range.end {
-            let (entries, next) = own.with(move |files| read(files, at..range.end)).await?;
-            let (mut theirs, end) = (Vec::new(), entries.last().map_or(at, Entry::end));
-            while let from = at + theirs.len() as u64
-                && from < end
-            {
-                match other.bytes(from..end.min(from + PIECE)).await? {
-                    piece if piece.is_empty() => break,
-                    piece => theirs.extend(piece),
-                }
+/// Finds the messages that the other log lacks in a range of this host's log. A slave that went on replicating also has
+/// messages of the other log there. Without a time, all are late.
+///
+/// # Errors
+/// One of the logs cannot be read.
+pub async fn lost_branch<R, E>(
+    own: &LocalLog,
+    other: &R,
+    range: Range<u64>,
+    time: Option<Timestamp>,
+) -> Result<LostBranch, E>
+where
+    R: Source<Error = E>,
+    E: From<LogError>,
+{
+    let (mut tail, mut at) = (LostBranch::default(), range.start);
+    while at < range.end {
+        let (entries, next) = own.with(move |files| read(files, at..range.end)).await?;
+        let (mut theirs, end) = (Vec::new(), entries.last().map_or(at, Entry::end));
+        while let from = at + theirs.len() as u64
+            && from < end
+        {
+            match other.bytes(from..end.min(from + PIECE)).await? {
+                piece if piece.is_empty() => break,
+                piece => theirs.extend(piece),
             }
-            let place = |offset: u64| usize::try_from(offset - at).unwrap_or(usize::MAX);
-            for entry in entries.iter().filter(|it| theirs.get(place(it.offset)..place(it.end())) != Some(&it.bytes)) {
-                entry.note_in(&mut tail.queues);
-                let is_early = time.is_some_and(|time| entry.stored_at <= time);
-                if is_early { &mut tail.early } else { &mut tail.late }.add(entry);
-            }
-            at = next;
         }
-        Ok(tail)
+        let place = |offset: u64| usize::try_from(offset - at).unwrap_or(usize::MAX);
+        for entry in entries.iter().filter(|it| theirs.get(place(it.offset)..place(it.end())) != Some(&it.bytes)) {
+            entry.note_in(&mut tail.queues);
+            let is_early = time.is_some_and(|time| entry.stored_at <= time);
+            if is_early { &mut tail.early } else { &mut tail.late }.add(entry.offset..entry.end(), entry.stored_at);
+        }
+        at = next;
     }
+    Ok(tail)
 }
 
 impl LocalLog {

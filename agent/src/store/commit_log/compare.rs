@@ -33,6 +33,15 @@ pub enum Comparison {
     Differs(TailState),
 }
 
+impl Comparison {
+    pub fn difference(self) -> Option<TailState> {
+        match self {
+            Self::Equal => None,
+            Self::Differs(tails) => Some(tails),
+        }
+    }
+}
+
 /// Compares the logs over a range that both should have, from its end backwards. The search stops when `enough` bytes
 /// below every difference are equal.
 ///

@@ -5,28 +5,8 @@
 //! missing.
 
 use super::{Files, LocalLog, LogError, PIECE, Source, compare::at};
-use rocketmq_agent_domain::{
-    rocketmq::commit_log::{Frame, TailState, compare_tails, frame},
-    vocabulary::Timestamp,
-};
+use rocketmq_agent_domain::rocketmq::commit_log::{Filled, Frame, TailState, compare_tails, frame};
 use std::ops::Range;
-
-/// How far the copy got.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum Filled {
-    /// Up to this offset, this log has everything that the other one has. The copy ended before the end of the range if
-    /// the other log has no whole message here.
-    To(u64),
-    /// Both logs have a whole message here, but not the same one. Everything before it is equal.
-    Diverged {
-        /// Offset of the two messages.
-        at: u64,
-        /// When this log's message was stored.
-        own: Timestamp,
-        /// When the other log's message was stored.
-        other: Timestamp,
-    },
-}
 
 /// Copies the whole messages of `range` that this host's log lacks. They are on disk when it returns. The range must
 /// begin at a message boundary. `file_size` is the length of both logs' files. `progress` receives each offset reached.

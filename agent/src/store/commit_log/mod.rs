@@ -12,15 +12,17 @@ mod survey;
 #[allow(clippy::unwrap_used, clippy::panic)]
 pub(crate) mod tests;
 
-pub use aside::Tail;
+pub use aside::lost_branch;
 pub use compare::{Comparison, Pair, Side, at, boundary, compare};
 pub use files::{Files, LogError};
-pub use fill::{Filled, fill};
+pub use fill::fill;
 pub use fork::{departure, fork};
 pub use mend::{given_up, leave_open};
+pub use rocketmq_agent_domain::rocketmq::commit_log::Filled;
 pub use survey::{Bounds, Cursor, Flaw, Stretch};
 
 use crate::host::{accounts::Account, unprivileged};
+use rocketmq_agent_domain::rocketmq::commit_log::Extent;
 use std::{future::Future, io, ops::Range, path::PathBuf, sync::Arc};
 
 /// SHA-256 of a chunk.
@@ -66,6 +68,17 @@ impl LocalLog {
     /// Returns a handle whose reads stay in the page cache.
     pub fn cached(&self) -> Self {
         Self { is_cached: true, ..self.clone() }
+    }
+
+    /// Returns how far the files reach.
+    ///
+    /// # Errors
+    /// They cannot be read.
+    pub async fn extent(&self) -> Result<Extent, LogError> {
+        self.with(|files| {
+            Ok(Extent { min: files.min(), end: files.end()?, file_size: files.file_size(), ..Extent::default() })
+        })
+        .await
     }
 
     /// Runs `work` on the log's files.

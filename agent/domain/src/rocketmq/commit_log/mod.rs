@@ -13,7 +13,7 @@ mod tail_state;
 pub use damage::{are_messages, checksum, frame_starts, is_one_message, is_placeholder, placeholder};
 pub use message::{Frame, HEADER, frame, frame_size};
 pub use search::{CHUNK, Search, WINDOW, chunks, first_difference};
-pub use tail_state::{TailState, compare_tails};
+pub use tail_state::{Filled, TailState, compare_tails};
 
 use crate::vocabulary::{Role, Timestamp};
 use serde::{Deserialize, Serialize};
@@ -78,6 +78,16 @@ impl Default for Extent {
 }
 
 impl Extent {
+    /// Returns the offsets of its messages.
+    pub fn offsets(&self) -> std::ops::Range<u64> {
+        self.min.unwrap_or(self.end).min(self.end)..self.end
+    }
+
+    /// Returns the bytes of its messages.
+    pub fn length(&self) -> u64 {
+        self.end - self.offsets().start
+    }
+
     /// Returns whether it holds no message.
     pub fn is_empty(&self) -> bool {
         self.min.is_none_or(|min| self.end <= min)

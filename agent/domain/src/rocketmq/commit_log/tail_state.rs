@@ -42,7 +42,29 @@ pub enum TailState {
     },
 }
 
+/// How far a copy from one log into another got.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum Filled {
+    /// Up to this offset, this log has everything that the other one has. The copy ended before the end of the range if
+    /// the other log has no whole message here.
+    To(u64),
+    /// Both logs have a whole message here, but not the same one. Everything before it is equal.
+    Diverged {
+        /// Offset of the two messages.
+        at: u64,
+        /// When this log's message was stored.
+        own: Timestamp,
+        /// When the other log's message was stored.
+        other: Timestamp,
+    },
+}
+
 impl TailState {
+    /// Returns the boundary from which the slave has whole messages that the master does not have.
+    pub fn departure(self) -> Option<u64> {
+        matches!(self, Self::MasterLacks { .. } | Self::Diverged { .. }).then(|| self.at())
+    }
+
     /// Returns the boundary in question; for equal messages, the end of the message.
     pub fn at(self) -> u64 {
         match self {

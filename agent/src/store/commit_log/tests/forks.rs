@@ -19,7 +19,7 @@ fn left(master: &[u8], slave: &[u8]) -> Option<(u64, String)> {
     let pair = Pair { local: &local, side: Side::Slave, remote: &remote };
     wait(async {
         let from = fork(&pair, &[3 * SIZE as u64], &extent(master), &extent(slave)).await.unwrap()?;
-        let tail = Tail::survey(&local, &remote, from..slave.len() as u64, None).await.unwrap();
+        let tail = lost_branch(&local, &remote, from..slave.len() as u64, None).await.unwrap();
         local.copy_out(tail.late.ranges, dir.path().join("aside")).await.unwrap();
         let aside = fs::read(dir.path().join("aside")).unwrap();
         Some((from, aside.chunks(SIZE).map(|message| char::from(message[100])).collect()))
@@ -56,7 +56,7 @@ fn a_tail_is_split_at_the_time_of_a_promotion() {
     let dir = tempfile::tempdir().unwrap();
     let [master, slave] = ["abXY", "abcde"].map(|letters| store(&dir.path().join(letters), &lettered(letters)));
     // The helper stores a message 5000 ms after its offset.
-    let tail = wait(Tail::survey(&slave, &master, 400..1000, Some(Timestamp(5_600)))).unwrap();
+    let tail = wait(lost_branch(&slave, &master, 400..1000, Some(Timestamp(5_600)))).unwrap();
     assert_eq!([&tail.early.ranges[..], &tail.late.ranges[..]].concat(), [400..800, 800..1000]);
     assert_eq!(tail.queues, [(("Top".to_owned(), 0), 3)].into());
     assert_eq!(wait(slave.queues_at(400)).unwrap(), tail.queues);

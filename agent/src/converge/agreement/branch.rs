@@ -10,6 +10,7 @@ use crate::{
     sync::RemoteLog,
 };
 use rocketmq_agent_domain::{
+    admission::running::{BranchStep, open_branch},
     desired::launch::Launch,
     rocketmq::commit_log::Extent,
     vocabulary::{HostName, Role},
@@ -27,18 +28,13 @@ pub(super) async fn settle(
     slave: &RemoteLog,
 ) -> anyhow::Result<()> {
     let other = slave.extent().await?;
-    if other.role != Role::Slave || other.timeline != mark::timeline(launch)? {
-        return Ok(());
-    }
     // After the slave's end, so that the master's is not behind it by timing.
-    let (min, end) = own.with(|files| Ok((files.min(), files.end()?))).await?;
-    let master = Extent { role: Role::Master, min, end, running: true, ..Extent::default() };
+    let master = Extent { role: Role::Master, running: true, ..own.extent().await? };
     let pair = Pair { local: own, side: Side::Master, remote: slave };
-    if fork(&pair, forks, &master, &other).await?.is_some() {
-        if other.running {
-            slave.rejoin().await?;
-        }
-        return Ok(());
+    match open_branch(&other, mark::timeline(launch)?, fork(&pair, forks, &master, &other).await?) {
+        BranchStep::Wait => return Ok(()),
+        BranchStep::RestartSlave => return Ok(slave.rejoin().await?),
+        BranchStep::Close => {}
     }
     let mut all = branches::of(launch)?;
     // The master may have ended meanwhile, and begun another branch.

@@ -7,9 +7,9 @@
 
 mod branch;
 
-use super::{Service, Services};
 use crate::{
     host::{accounts::Account, clock},
+    probe::{Service, Services},
     store::{
         branches,
         commit_log::{Comparison, LocalLog, Log, Pair, Side, compare},
@@ -19,7 +19,7 @@ use crate::{
     sync::{AddressBook, PairError, RemoteLog},
 };
 use rocketmq_agent_domain::{
-    admission::{Member, enough, finding::LOGS_NOT_COMPARED},
+    admission::{Member, enough, finding::LOGS_NOT_COMPARED, running::lead_of_stopped},
     desired::{Desired, Instance, launch::Launch},
     health::facts::{BrokerFacts, PairFacts, ServiceFacts},
     placement::timeline::FIRST,
@@ -160,7 +160,6 @@ impl Task {
             }
             (None, Some(runtime)) if member.role == Role::Master => {
                 known.at = Some(Instant::now());
-                // Messages that a slave of an earlier timeline has beyond its master no longer belong to the group.
                 let timeline = mark::timeline(launch).unwrap_or(FIRST);
                 let Some(ahead) = known.slave_ahead(&own, runtime.max_offset, timeline).await else { return };
                 Some(member.slave_ahead(Size(ahead)))
@@ -238,12 +237,12 @@ impl PairState {
     /// Returns how many bytes a stopped slave is ahead of its master, whose last known end is `end`. The slave itself
     /// does not answer, but the agent on its host knows what is on its disk.
     async fn slave_ahead(&self, master: &LocalLog, end: u64, timeline: u64) -> Option<u64> {
-        let is_ahead = |it: &Extent| !it.running && it.end > end && it.timeline >= timeline;
+        let is_ahead = |it: &Extent| lead_of_stopped(it, end, timeline).is_some();
         let slave = self.log.extent().await.ok().filter(is_ahead)?;
         // `end` is older than the slave's end, and a slave can stop in the middle of sends. By now the master's own
         // files hold everything that it ever sent.
         let end = master.with(|files| files.end()).await.ok()?;
-        slave.end.checked_sub(end).filter(|ahead| *ahead > 0)
+        lead_of_stopped(&slave, end, timeline)
     }
 
     /// Compares the next pieces. Returns where the logs begin to differ, on every call until they agree from there on.

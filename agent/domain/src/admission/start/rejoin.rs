@@ -1,0 +1,91 @@
+//! A store of an earlier timeline: the group has had another master since. A promoted slave waits until the old master
+//! has stopped, and takes back what it lacks. An old master gives up what its successor does not have, and follows it.
+//!
+//! However long the other host is silent, such a store never starts by itself: `docs/decisions/0057-timelines.md`.
+
+use super::{
+    Note, Peer, Question, Repair, RewindOrder,
+    attempt::{Attempt, Flow, heard},
+    partner::no_secret,
+};
+use crate::{
+    admission::{Grounds, finding, rewind::Rewind},
+    language::Text,
+    placement::timeline::Timeline,
+    rocketmq::commit_log::Extent,
+    vocabulary::{Cause, Role, Timestamp},
+};
+
+impl Attempt<'_> {
+    pub(super) fn rejoin(&mut self, peer: &Peer, timeline: &Timeline) -> Flow<Grounds> {
+        let is_promoted = peer.own_role != Role::Slave;
+        if is_promoted && !timeline.may_have_more(&peer.host) {
+            return Ok(Grounds::Promoted);
+        }
+        let own = self.log()?;
+        if !self.facts.has_channel {
+            return self.lacks(self.other_master(peer, Some(no_secret())));
+        }
+        let other = match self.log_on(&peer.host)? {
+            Ok(other) => other,
+            // Silence is an answer only if the host is lost, and its broker is silent too.
+            Err(_) if is_promoted && timeline.lost.is_some() => {
+                let view = ask!(self, Question::Broker(peer.host.clone()), Broker)?;
+                let serves = view.log.is_some_and(|it| it.role == Role::Master);
+                let why =
+                    text!("its agent is silent, but its broker serves", "它的 agent 没有回答，但它的 broker 仍在服务");
+                return if serves { self.lacks(self.other_master(peer, Some(why))) } else { Ok(Grounds::Promoted) };
+            }
+            Err(failure) => return self.lacks(self.other_master(peer, Some(failure.why()))),
+        };
+        let outcome = match (is_promoted, other.timeline >= timeline.number) {
+            // The slave is already part of the timeline. This store was restored from a copy, or lost its note.
+            (true, true) => self.compare(peer, &own, &other),
+            (true, false) if !other.running && other.newest >= timeline.number => {
+                self.inherit(peer, timeline, &own, &other)
+            }
+            (false, true) => {
+                let gives_up = timeline.gives_up(!self.notes()?.branches.forks(&peer.host).is_empty());
+                let until =
+                    if gives_up { other.promoted_at.unwrap_or(Timestamp(u64::MAX)) } else { Timestamp::default() };
+                self.follow(peer, &own, &other, Some(until))
+            }
+            (_, false) => self.lacks(self.other_master(peer, None)),
+        };
+        heard(outcome)?.or_else(|failure| self.lacks(self.other_master(peer, Some(failure.why()))))
+    }
+
+    /// Lets a promoted slave continue where the old master stopped, with the rewind that this master owed.
+    fn inherit(&mut self, peer: &Peer, timeline: &Timeline, own: &Extent, other: &Extent) -> Flow<Grounds> {
+        // The old master began a branch before this slave heard of it. Consumers have that branch's offsets.
+        if let Some(fork) = self.fork(&Peer { own_role: Role::Slave, ..peer.clone() }, &other.forks, other, own)? {
+            self.perform(Note::Rewind(RewindOrder { fork, asks_slaves: false, is_unclean: false }))?;
+            return Ok(Grounds::Promoted);
+        }
+        let grounds = self.compare(peer, own, other)?;
+        // In a conversion the master stays, and has delivered more than the other member knows.
+        let stays = self.facts.role() == Role::Member || self.notes()?.has_epochs;
+        if timeline.lost.is_none() && !stays {
+            let (end, (_, now)) = (self.end.unwrap_or_default(), ask!(self, Question::Clock, Clock)?);
+            if end == other.end {
+                self.perform(Repair::Deliveries(peer.host.clone()))?;
+            }
+            if let Some(order) = Rewind::of_heir(other, end, now) {
+                self.perform(Note::InheritedRewind(order))?;
+            }
+        }
+        Ok(grounds)
+    }
+
+    /// Returns the wait for the old master to stop, or for the new one to start.
+    pub(super) fn other_master(&self, peer: &Peer, why: Option<Text>) -> Cause {
+        let finding =
+            if peer.own_role == Role::Slave { finding::WAITS_FOR_NEW_MASTER } else { finding::WAITS_FOR_OLD_MASTER };
+        let instance = &self.facts.instance.launch.instance;
+        finding.with_known(&[
+            ("host", Some(&peer.host)),
+            ("why", why.as_ref().map(|it| it as _)),
+            ("instance", Some(instance)),
+        ])
+    }
+}

@@ -1,0 +1,140 @@
+//! A slave's log must be a prefix of its master's, except for what its own recovery cuts off. What it has beyond that is
+//! set aside: `docs/decisions/0085-branches.md`.
+
+use super::{
+    Failure, Note, Notes, Peer, Question, Removal, Repair,
+    attempt::{Attempt, Flow, Halt},
+    master::grounds_after,
+};
+use crate::{
+    admission::{Grounds, Lengths, finding, surplus::Surplus},
+    rocketmq::commit_log::{Extent, TailState},
+    vocabulary::{Role, Size, Timestamp},
+};
+use std::{ops::Range, path::PathBuf};
+
+impl Attempt<'_> {
+    /// Cuts a slave's log where it departs from its master's. See [`Self::leave_branch`] for `promoted_at`.
+    pub(super) fn follow(
+        &mut self,
+        peer: &Peer,
+        own: &Extent,
+        other: &Extent,
+        promoted_at: Option<Timestamp>,
+    ) -> Flow<Grounds> {
+        if let Lengths::Compare(range) = self.member(peer).lengths(own, other)
+            && let Some(fork) = self.tails(peer, &range, Role::Master)?.and_then(TailState::departure)
+        {
+            return self.leave_branch(peer, fork..own.end, other, promoted_at);
+        }
+        self.check_slave(peer, own.clone(), other)
+    }
+
+    /// Cuts the `lost` branch off a slave's log. The agent delivers its messages again, except for those up to
+    /// `promoted_at`, which a person has given up.
+    pub(super) fn leave_branch(
+        &mut self,
+        peer: &Peer,
+        lost: Range<u64>,
+        other: &Extent,
+        promoted_at: Option<Timestamp>,
+    ) -> Flow<Grounds> {
+        let (host, fork) = (&peer.host, lost.start);
+        if other.offsets().contains(&fork) && ask!(self, Repair::BeforeCut(host.clone(), fork), Flag)? {
+            return self.waits(finding::COMPARING.with(&[("host", host)]));
+        }
+        let branch = ask!(self, Question::Branch(host.clone(), lost, promoted_at), Branch)?;
+        if promoted_at.is_some() && !branch.late.ranges.is_empty() {
+            // Both members served as master, so consumers may come over with offsets of this branch.
+            match self.perform(Note::RewindOfMaster(host.clone(), fork)) {
+                Ok(_) | Err(Halt::Failure(Failure::Older)) => {}
+                Err(halt) => return Err(halt),
+            }
+        }
+        let mut given_up = None;
+        for (part, is_resent) in [(branch.late, true), (branch.early, false)] {
+            if !part.ranges.is_empty() {
+                given_up = Some(ask!(self, Removal::Messages { part, is_resent }, File)?).filter(|_| !is_resent);
+            }
+        }
+        self.perform(Repair::Truncate(fork, branch.queues))?;
+        let own = self.log()?;
+        Ok(given_up.map_or(self.check_slave(peer, own, other)?, Grounds::Rejoined))
+    }
+
+    pub(super) fn check_slave(&mut self, peer: &Peer, mut own: Extent, other: &Extent) -> Flow<Grounds> {
+        let notes = self.notes()?;
+        if let Some(at) = notes.cut {
+            self.perform(Repair::Blank(at))?;
+            own = self.log()?;
+        }
+        let folder = self.resync(peer, &notes, &own, other)?;
+        if folder.is_some() {
+            own = self.log()?;
+        }
+        // Otherwise the master sends only its last file (`HAConnection`, 4.5-5.5.0). A slave that has files without
+        // messages puts that into the first one (seen on 5.5.0).
+        if own.is_empty() && !other.is_empty() && [0, other.file_size].contains(&own.file_size) {
+            self.perform(Note::MayLackMessages)?;
+            self.perform(Repair::Begin(peer.host.clone(), Box::new(other.clone())))?;
+            own = self.log()?;
+        }
+        let grounds = self.check_prefix(peer, &own, other)?;
+        Ok(folder.map_or(grounds, |folder| Grounds::Resynced { folder }))
+    }
+
+    /// Sets the store aside if a person has ordered that, or if its log ends before its master's begins.
+    fn resync(&mut self, peer: &Peer, notes: &Notes, own: &Extent, other: &Extent) -> Flow<Option<PathBuf>> {
+        let member = self.member(peer);
+        let has_gap =
+            matches!(member.lengths(own, other), Lengths::Refused(cause) if finding::SLAVE_TOO_SHORT.is(&cause));
+        if !has_gap && !notes.is_to_resync {
+            return Ok(None);
+        }
+        if !has_gap && !notes.is_resyncing {
+            let tails = self.tails(peer, &Surplus::common(own, other), Role::Master)?;
+            let tail = Surplus::of(own, other, tails).tail;
+            if !tail.is_empty() && notes.gives_up_from.is_none_or(|from| tail.start < from) {
+                let size = Size(tail.end - tail.start);
+                return self.waits(finding::RESYNC_WOULD_LOSE.with(&[("size", &size), ("instance", member.instance)]));
+            }
+        }
+        if let Some(cause) = ask!(self, Question::Room(other.length()), Obstacle)? {
+            return self.waits(cause);
+        }
+        ask!(self, Removal::Store, Folder).map(Some)
+    }
+
+    fn check_prefix(&mut self, peer: &Peer, own: &Extent, other: &Extent) -> Flow<Grounds> {
+        let member = self.member(peer);
+        let range = match member.lengths(own, other) {
+            Lengths::Nothing => return Ok(Grounds::Compared),
+            Lengths::Refused(cause) => return self.waits(cause),
+            Lengths::Compare(range) => range,
+        };
+        if other.serving && own.end > other.end {
+            return self.waits(member.longer(&Size(own.end - other.end)));
+        }
+        let mut repair: Option<(u64, u64)> = None;
+        while let Some(tails) = self.tails(peer, &range, Role::Slave)? {
+            let at = match tails {
+                TailState::SlaveEnds { .. } | TailState::Same { .. } => break,
+                // A stopped master takes back what it lacks before it starts.
+                TailState::MasterLacks { .. } if !other.running => break,
+                TailState::MasterLacks { from } => {
+                    return self.waits(member.longer(&Size(own.end.saturating_sub(from))));
+                }
+                TailState::Diverged { .. } => return self.diverges(peer, tails, own, other),
+                TailState::SlaveTorn { at } => at,
+            };
+            let file_size = own.file_size.max(other.file_size);
+            let filled = ask!(self, Repair::Fill { peer: peer.clone(), range: at..range.end, file_size }, Filled)?;
+            let (reached, (first, bytes)) = (self.end_of(filled, peer, own, other)?, repair.unwrap_or((at, 0)));
+            if reached <= at {
+                break;
+            }
+            repair = Some((first, bytes + (reached - at)));
+        }
+        Ok(grounds_after(repair))
+    }
+}

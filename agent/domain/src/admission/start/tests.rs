@@ -1,0 +1,106 @@
+//! Tests the exit of a start with scripted answers. The cluster simulation runs the other steps.
+#![allow(clippy::unwrap_used, clippy::panic)]
+
+use super::*;
+use crate::{
+    desired::{HostFacts, Java, desired},
+    placement::place,
+    rocketmq::commit_log::{Extent, Filled},
+    topology::read,
+    vocabulary::Size,
+};
+
+const FILE: &str = "[cluster]\nmode = \"2m-2s-sync\"\n[rocketmq]\nversion = \"5.5.0\"\n\
+    [[host]]\nname = \"vm1\"\naddress = \"10.0.0.1\"\n[[host]]\nname = \"vm2\"\naddress = \"10.0.0.2\"\n";
+
+/// A master whose log ends at 2000, and its slave.
+#[derive(Default)]
+struct Scene {
+    notes: Notes,
+    has_agent: bool,
+    /// The end of the slave's log, if it answers.
+    slave: Option<u64>,
+    fork: Option<u64>,
+    /// The store is emptied after the first look.
+    is_emptied: bool,
+}
+
+impl Scene {
+    fn outcome(self) -> Step {
+        let (topology, host) = (read(FILE).unwrap(), "vm1".parse().unwrap());
+        let placement = &place(&topology, None).unwrap();
+        let desired = desired(
+            &topology,
+            placement,
+            &host,
+            &HostFacts { memory: Size::mib(32768), java: Java { program: "/j".into(), release: 17 } },
+        )
+        .unwrap();
+        let (instance, policy) = (desired.instance(&"broker-a".parse().unwrap()).unwrap(), topology.sync);
+        let facts = Facts {
+            host: &host,
+            instance,
+            placement,
+            policy,
+            timeline: FIRST,
+            has_channel: true,
+            in_words: |_| String::new(),
+        };
+        let (mut memory, mut end) = (Memory::default(), 2000);
+        loop {
+            match step(&facts, &mut memory) {
+                Step::Request(request) => memory.answer(self.answer(request, &mut end)),
+                last => return last,
+            }
+        }
+    }
+
+    fn answer(&self, request: Request, end: &mut u64) -> Result<Answer, Failure> {
+        let log = |end| Extent { min: Some(0), end, ..Extent::default() };
+        Ok(match request {
+            Request::Ask(Question::Clock) => Answer::Clock(Default::default()),
+            Request::Ask(Question::Notes) => Answer::Notes(Box::new(self.notes.clone())),
+            Request::Ask(Question::Log) => {
+                Answer::Extent(log(if self.is_emptied { std::mem::take(end) } else { *end }))
+            }
+            Request::Ask(question @ (Question::IsOccupied | Question::Lock)) => {
+                Answer::Flag(question == Question::Lock)
+            }
+            Request::Ask(Question::MissingAddress) | Request::Repair(Repair::Damage) => Answer::Obstacle(None),
+            Request::Ask(Question::Seat) => Answer::Seat(Seat::Kept),
+            Request::Ask(Question::Extent(_)) if self.has_agent => Answer::Extent(log(self.slave.unwrap())),
+            Request::Ask(Question::Extent(_)) => return Err(Failure::Silence("no answer".into())),
+            Request::Ask(Question::Broker(_)) => Answer::Broker(BrokerView { log: self.slave.map(log), master: None }),
+            Request::Ask(Question::Fork { .. } | Question::ForkOfBroker { .. }) => Answer::Offset(self.fork),
+            Request::Ask(Question::Tails { .. }) => Answer::Tails(None),
+            Request::Repair(Repair::FillFromBroker { range, .. }) => Answer::Filled(Filled::To(range.end)),
+            other => panic!("{other:?}"),
+        })
+    }
+}
+
+#[test]
+fn an_older_store_does_not_start_as_master_whoever_answers() {
+    let mut notes = Notes { reached: 10_000, ..Notes::default() };
+    notes.branches.begin(FIRST, 1000, Timestamp(1), ["vm2".parse().unwrap()].into());
+    let slaves = [false, true].map(|has_agent| [(has_agent, Some(1000), None), (has_agent, Some(1500), Some(1000))]);
+    for (has_agent, slave, fork) in slaves.into_iter().flatten().chain([(false, None, None)]) {
+        let outcome = Scene { notes: notes.clone(), has_agent, slave, fork, is_emptied: false }.outcome();
+        assert!(matches!(&outcome, Step::Wait(it) if it.cause.id == "store-older"), "{outcome:?}");
+    }
+}
+
+#[test]
+fn a_store_that_is_emptied_while_the_slave_is_asked_is_compared_again() {
+    assert_eq!(Scene { is_emptied: true, ..Scene::default() }.outcome(), Step::Again);
+}
+
+#[test]
+fn only_a_master_without_an_answer_begins_a_branch_and_moves_consumers_back() {
+    let grant = |slave| match (Scene { slave, ..Scene::default() }).outcome() {
+        Step::Grant(grant) => (grant.unheard.len(), grant.consumers),
+        other => panic!("{other:?}"),
+    };
+    let back = Consumers::GoBack(RewindOrder { fork: 2000, asks_slaves: false, is_unclean: false });
+    assert_eq!([grant(None), grant(Some(2000))], [(1, back), (0, Consumers::Stay)]);
+}
