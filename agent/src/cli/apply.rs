@@ -19,6 +19,7 @@ use crate::{
 use rocketmq_agent_domain::{
     cluster_file::{choices::Restart, is_same_file},
     language::Text,
+    operations::preview,
     operations::tails,
     placement::{
         Placement,
@@ -295,15 +296,12 @@ pub(super) async fn send(client: &Client, apply: &Apply, absent: &BTreeSet<HostN
 
 /// Refuses a change if an agent that answers is too old to read it.
 pub(super) fn all_speak(hosts: &[HostConfig], protocol: Protocol) -> anyhow::Result<()> {
-    let is_older = |it: &&HostConfig| it.state.as_ref().is_some_and(|state| state.protocol() < protocol);
-    match hosts.iter().find(is_older) {
-        None => Ok(()),
-        Some(older) => anyhow::bail!(text!(
-            "nothing was changed: the agent on {} is older and cannot read such a change. Upgrade it first",
-            "没有做任何更改：{} 上的 agent 版本较旧，读不懂这样的更改。请先升级它",
-            older.host
-        )),
-    }
+    preview::all_speak(&agents(hosts), protocol).map_err(anyhow::Error::msg)
+}
+
+/// Returns what each agent speaks that answers.
+pub(super) fn agents(hosts: &[HostConfig]) -> std::collections::BTreeMap<HostName, Protocol> {
+    hosts.iter().filter_map(|it| Some((it.host.clone(), it.state.as_ref()?.protocol()))).collect()
 }
 
 /// Returns a mistake in the file in the form that `check` shows.

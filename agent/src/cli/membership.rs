@@ -3,12 +3,10 @@
 
 mod conversion;
 mod drain;
-mod elected;
 mod growth;
 mod life_signs;
+mod preview;
 mod promotion;
-mod switchover;
-mod takeover;
 mod whole;
 
 use super::operation::{Committed, Planned};
@@ -232,9 +230,6 @@ impl Group {
     pub(super) async fn run(self, settings: Settings) -> anyhow::Result<ExitCode> {
         let cluster = Committed::read(&settings).await?;
         match self.command {
-            GroupCommand::Promote(Promote { group, to, how }) if cluster.document().placement().is_elected(&group) => {
-                cluster.promote_member(group, to, how).await
-            }
             GroupCommand::Promote(Promote { group, to, how }) => cluster.promote(group, to, how).await,
             GroupCommand::Switchover(Switchover { group, to, how }) => cluster.switch_over(group, to, how).await,
             GroupCommand::Add(new) => cluster.add_group(new).await,

@@ -13,6 +13,7 @@ mod moves;
 pub mod outline;
 pub mod phases;
 pub mod precedence;
+pub mod preview;
 pub mod progress;
 pub mod removal;
 mod resync;

@@ -34,13 +34,15 @@ pub fn lost_by_start(role: Role, cause: &Cause) -> Option<Text> {
     }
 }
 
-/// What a person accepts of a slave that is promoted while its master is away.
+/// What a person accepts of a slave that is promoted.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub struct Waived {
     /// `--accept-stale`.
     pub stale: bool,
     /// `--accept-lost-topics`.
     pub lost_topics: bool,
+    /// `--accept-loss`: the unread messages that only its running master has.
+    pub unread: bool,
 }
 
 impl Waived {
@@ -78,7 +80,7 @@ mod tests {
             "reasons":[{"id":"topics-lost","what":"w","fix":""}],"warnings":[],"restart_pending":false,"failures":0,"figures":{}}"#;
         let mut slave: InstanceReport = serde_json::from_str(json).unwrap();
         let needed = |slave: &InstanceReport, stale, lost_topics| -> Vec<&str> {
-            Waived { stale, lost_topics }.obstacles(slave, 1).into_iter().map(|(_, flag)| flag).collect()
+            Waived { stale, lost_topics, unread: false }.obstacles(slave, 1).into_iter().map(|(_, flag)| flag).collect()
         };
         assert_eq!(needed(&slave, false, false), ["--accept-stale", "--accept-lost-topics"]);
         assert_eq!(needed(&slave, true, false), ["--accept-lost-topics"]);

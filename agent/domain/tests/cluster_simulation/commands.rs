@@ -1,5 +1,5 @@
-//! What a person's commands check and submit: a model of `agent/src/cli`, around the product's precedence, waivers,
-//! balance and stages. Every command dies after its submit, so nothing here follows an operation.
+//! What a person's commands submit. The product's `preview` judges those that move masters or clients; the others are a
+//! model of `agent/src/cli`. Every command dies after its submit, so nothing here follows an operation.
 
 use crate::{
     register::{Proposal, Refusal},
@@ -11,26 +11,23 @@ use rocketmq_agent_domain::{
     cluster_file::release::NamedRelease,
     health::{drained::late, service::Service},
     operations::{
-        balance::balance,
         conversion::Shift,
         membership::Operation,
         precedence,
-        step::{Edit, elected_master},
+        preview::{Plan, Request, may_begin},
+        step::Edit,
         tails, upgrade,
-        waiver::lost_by_start,
+        waiver::{Waived, lost_by_start},
     },
-    placement::{BrokerSeat, drained::Drained, timeline::Heirs},
+    placement::drained::Drained,
     register::document::{
         Document, config_hosts,
-        intent::{Aim, Intent, Move, Upgrade},
+        intent::{Aim, Intent, Upgrade},
     },
     topology::Mode,
-    vocabulary::{Address, BrokerName, HostName, Version},
+    vocabulary::{BrokerName, HostName, Version},
 };
 use std::{collections::BTreeSet, time::Duration};
-
-/// The NameServers list the master of a lost host for so long.
-const LISTED: Duration = Duration::from_secs(12);
 
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Command {
@@ -172,28 +169,21 @@ impl World {
     }
 
     fn preview(&self, terminal: &Terminal, command: &Command) -> Option<Proposal> {
-        let (document, placement) = (terminal.document(), terminal.placement());
+        let document = terminal.document();
         let amend = |edit, intents| Some(Proposal::new(document, edit, intents, ""));
         let proposal = match command {
-            Command::Drain { host, keep } => {
-                terminal.is_free().and(terminal.can_spare(host))?;
-                let boot = terminal.all_answer().filter(|()| !keep).map(|()| self.hosts[index(host)].boot());
-                let drained = Drained { boot, ..Drained::default() };
-                self.direct(terminal, Operation::Drain { host: host.clone(), drained, force: false }, None)
-            }
+            // The model empties the disks only of a lost host.
+            Command::Replace { host, by } if host == by && terminal.answers(host) => None,
+            _ if let Some(request) = self.request(terminal, command) => match self.plan(terminal, &request)? {
+                Plan::Nothing => None,
+                Plan::Intent(aim) => self.intend(terminal, aim, Edit::Nothing),
+                // A person types that the host is switched off.
+                Plan::Commit { operation: Operation::Replace { lost, .. }, .. } if self.hosts[index(&lost)].is_on => {
+                    None
+                }
+                Plan::Commit { operation, lost, .. } => self.direct(terminal, operation, lost.as_ref()),
+            },
             Command::Undrain(host) => self.undrain(terminal, host),
-            Command::Promote { group, .. } if placement.is_elected(group) => {
-                let (from, hosts) = (self.hosts[terminal.at].name.clone(), placement.members(group).map(|it| &it.host));
-                let lost = hosts.into_iter().find(|host| !terminal.answers(host));
-                elected_master(placement, &terminal.report, group).is_none().then_some(())?;
-                self.direct(terminal, Operation::FoundAnew { group: group.clone(), from, lost: lost.cloned() }, lost)
-            }
-            Command::Promote { group, accept_stale } => {
-                let lost = placement.master(group).filter(|host| !terminal.answers(host));
-                let operation = Operation::Promote { group: group.clone(), to: None, is_lost: lost.is_some() };
-                self.take_over(terminal, operation, lost, *accept_stale)
-            }
-            Command::Replace { host, by } => self.replace(terminal, host, by),
             Command::Recommission(group) => match terminal.running(&format!("remove-group-{group}")) {
                 Some(intent) => abort(document, intent),
                 None if terminal.running(&format!("start-{group}")).is_some() => None,
@@ -218,21 +208,7 @@ impl World {
     /// Returns the intent of a planned operation, and its first edit.
     fn aim(&self, terminal: &Terminal, command: &Command) -> Option<(Aim, Edit)> {
         let placement = terminal.placement();
-        let heir = |group: &BrokerName| Some((group.clone(), placement.slaves(group).next()?.host.clone()));
         let aim = match command {
-            Command::Switchover(group) => {
-                placement.master(group).filter(|host| terminal.answers(host))?;
-                Aim::Switchover(heir(group)?)
-            }
-            Command::Rebalance => {
-                Aim::Rebalance(terminal.all_answer().and(Some(balance(placement)).filter(|it| !it.is_empty()))?)
-            }
-            Command::RemoveHost(host) => {
-                let moves: Vec<Move> = placement.masters_on(host).filter_map(heir).collect();
-                (moves.is_empty() || terminal.answers(host)).then_some(())?;
-                terminal.after(&Operation::Drain { host: host.clone(), drained: Drained::default(), force: false })?;
-                Aim::RemoveHost { host: host.clone(), moves }
-            }
             Command::RemoveGroup { group, leave_unread } => {
                 let retire = Edit::Operation(Operation::Retire { group: group.clone(), why: String::new() });
                 return Some((
@@ -250,12 +226,9 @@ impl World {
                 return Some((Aim::Upgrade(it), edit));
             }
             Command::Convert(mode) => {
-                let is_ready = |it: &BrokerSeat| {
-                    terminal.report.instance(it.group.as_str(), &it.host).is_some_and(|it| it.is_ready())
-                };
                 let witness = (self.hosts.len() < 3).then(|| ("vm3".parse().unwrap(), "10.0.0.3".parse().unwrap()));
                 let begin = Operation::Convert(Shift::Begin(*mode, witness));
-                terminal.after(&begin).filter(|_| placement.brokers.iter().all(is_ready))?;
+                terminal.after(&begin).and(self.plan(terminal, &Request::Convert(*mode)))?;
                 return Some((Aim::Convert(*mode), Edit::Operation(begin)));
             }
             Command::Stop => {
@@ -271,13 +244,12 @@ impl World {
             }
             _ => terminal.all_answer().map(|()| Aim::Start(None))?,
         };
-        terminal.can_take_over(aim.moves(), false).map(|()| (aim, Edit::Nothing))
+        Some((aim, Edit::Nothing))
     }
 
     fn intend(&self, terminal: &Terminal, aim: Aim, edit: Edit) -> Option<Proposal> {
         let document = terminal.document();
-        let may_begin = document.trial().is_none() || matches!(aim, Aim::Stop(_) | Aim::Start(_));
-        terminal.is_free().filter(|()| may_begin && terminal.running(&aim.name()).is_none())?;
+        may_begin(&aim, document, &terminal.agents()).ok().filter(|()| terminal.running(&aim.name()).is_none())?;
         let intent = Intent { asked: self.change(terminal.at, ""), aim, outcome: None };
         Some(Proposal::new(document, edit, document.intents().cloned().chain([intent]).collect(), ""))
     }
@@ -299,35 +271,29 @@ impl World {
         })
     }
 
-    fn take_over(
-        &self,
-        terminal: &Terminal,
-        operation: Operation,
-        lost: Option<&HostName>,
-        stale: bool,
-    ) -> Option<Proposal> {
-        let moves = terminal.moves(&operation)?;
-        if let Some(lost) = lost.map(index) {
-            let lives = |(group, heir): &Move| {
-                [terminal.at, index(heir)].iter().any(|at| self.ask(*at, lost, group.as_str()).is_some())
-            };
-            (self.now >= self.hosts[lost].lost_at + LISTED && !moves.iter().any(lives)).then_some(())?;
-        }
-        terminal.can_take_over(&moves, stale)?;
-        self.direct(terminal, operation, lost)
-    }
-
-    fn replace(&self, terminal: &Terminal, host: &HostName, by: &HostName) -> Option<Proposal> {
-        let address: Address = format!("10.0.0.{}", index(by) + 1).parse().unwrap();
-        let operation =
-            Operation::Replace { lost: host.clone(), by: by.clone(), address: address.clone(), heirs: Heirs::new() };
-        if !terminal.answers(host) {
-            // A person types that the host is switched off.
-            return self.take_over(terminal, operation, Some(host), false).filter(|_| !self.hosts[index(host)].is_on);
-        }
-        let moves = terminal.moves(&operation).filter(|_| host != by)?;
-        terminal.can_take_over(&moves, false)?;
-        self.intend(terminal, Aim::Replace { host: host.clone(), by: by.clone(), address, moves }, Edit::Nothing)
+    fn request(&self, terminal: &Terminal, command: &Command) -> Option<Request> {
+        Some(match command.clone() {
+            Command::Drain { host, keep } => {
+                let boot = terminal.all_answer().filter(|()| !keep).map(|()| self.hosts[index(&host)].boot());
+                Request::Drain {
+                    host,
+                    drained: Drained { boot, ..Drained::default() },
+                    force: false,
+                    accepts_outage: false,
+                }
+            }
+            Command::Switchover(group) => Request::Switchover { group, to: None },
+            Command::Rebalance => Request::Rebalance,
+            Command::Promote { group, accept_stale } => {
+                Request::Promote { group, to: None, waived: Waived { stale: accept_stale, ..Waived::default() } }
+            }
+            Command::Replace { host, by } => {
+                let address = format!("10.0.0.{}", index(&by) + 1).parse().unwrap();
+                Request::Replace { host, by, address, waived: Waived::default() }
+            }
+            Command::RemoveHost(host) => Request::RemoveHost(host),
+            _ => return None,
+        })
     }
 
     fn undrain(&self, terminal: &Terminal, host: &HostName) -> Option<Proposal> {

@@ -1,21 +1,29 @@
-//! The checks that several commands share: a model of `agent/src/cli`, around the product's precedence and waivers.
+//! What a command reads, and the answers that the product's `preview` asks for.
 
-use crate::register::Goal;
+use crate::{
+    register::Goal,
+    world::{World, index},
+};
 use rocketmq_agent_domain::{
-    health::{cluster::ClusterReport, drained::can_stand_in, report::InstanceReport},
+    health::cluster::ClusterReport,
     operations::{
-        membership::{Operation, promotions},
-        precedence,
-        waiver::Waived,
+        membership::Operation,
+        preview::{self, Answers, Facts, Halt, LifeSigns, Plan, Request},
     },
     placement::Placement,
-    register::document::{
-        Document,
-        intent::{Intent, Move},
+    register::{
+        document::{
+            Document,
+            intent::{Intent, Move},
+        },
+        protocol::Protocol,
     },
-    vocabulary::{BrokerName, HostName},
+    vocabulary::HostName,
 };
-use std::rc::Rc;
+use std::{collections::BTreeMap, rc::Rc, time::Duration};
+
+/// The NameServers list the master of a lost host for so long.
+const LISTED: Duration = Duration::from_secs(12);
 
 /// What a command reads before it decides. `None` from its methods is a refusal.
 pub struct Terminal {
@@ -42,7 +50,7 @@ impl Terminal {
     }
 
     pub fn is_free(&self) -> Option<()> {
-        precedence::obstacle(self.document()).is_none().then_some(())
+        preview::is_free(self.document()).ok()
     }
 
     pub fn running(&self, name: &str) -> Option<&Intent> {
@@ -53,31 +61,45 @@ impl Terminal {
         Some(operation.carried_out(self.document().text(), &self.goal.topology, self.placement()).ok()?.1)
     }
 
-    pub fn moves(&self, operation: &Operation) -> Option<Vec<Move>> {
-        let next = self.after(operation)?;
-        Some(promotions(self.placement(), &next).map(|(group, it)| (group.clone(), it.from.clone())).collect())
+    pub fn agents(&self) -> BTreeMap<HostName, Protocol> {
+        self.report
+            .hosts
+            .iter()
+            .filter(|it| self.answers(&it.host))
+            .map(|it| (it.host.clone(), Protocol::OWN))
+            .collect()
+    }
+}
+
+impl World {
+    /// Returns the plan for a request; `None` if the product refuses it.
+    pub fn plan(&self, terminal: &Terminal, request: &Request) -> Option<Plan> {
+        let (document, topology, report) = (terminal.document(), &*terminal.goal.topology, &terminal.report);
+        let (agents, mut answers) = (&terminal.agents(), Answers::default());
+        loop {
+            let facts = Facts {
+                document,
+                topology,
+                report,
+                agents,
+                answers: &answers,
+                agreed: &[],
+                in_words: |_| String::new(),
+            };
+            match preview::preview(request, facts).outcome {
+                Err(Halt::Count(count, next)) => drop(answers.counts.insert((count, next), None)),
+                Err(Halt::Signs(next)) => drop(answers.signs.insert(next.clone(), self.signs(terminal, &next))),
+                outcome => return outcome.ok(),
+            }
+        }
     }
 
-    pub fn can_take_over(&self, moves: &[Move], stale: bool) -> Option<()> {
-        let can = |(group, host): &Move| {
-            let slave = self.report.instance(group.as_str(), host)?;
-            let master = self.report.instance(group.as_str(), self.placement().master(group)?);
-            let obstacles = Waived { stale, lost_topics: false }.obstacles(slave, self.placement().timeline(group));
-            if master.is_some_and(|it| it.answers) { slave.is_ready() } else { obstacles.is_empty() }.then_some(())
-        };
-        moves.iter().try_for_each(can)
-    }
-
-    /// Refuses a drain that would need `--accept-outage`.
-    pub fn can_spare(&self, host: &HostName) -> Option<()> {
-        let drained = &self.placement().drained;
-        let serves = |it: &InstanceReport| can_stand_in(self.placement(), it);
-        let mut others =
-            self.report.hosts.iter().filter(|view| view.host != *host && !drained.contains_key(&view.host));
-        let stays = |group: &BrokerName| !self.placement().retiring.contains_key(group);
-        let has_others = others.clone().any(|view| self.placement().masters_on(&view.host).any(stays));
-        let are_ready =
-            others.all(|view| self.report.of_host(&view.host).is_some_and(|it| it.instances.iter().all(serves)));
-        (has_others && are_ready).then_some(())
+    fn signs(&self, terminal: &Terminal, (group, heir): &Move) -> LifeSigns {
+        let Some(master) = terminal.placement().master(group).map(index) else { return LifeSigns::default() };
+        LifeSigns {
+            answers_at: self.ask(terminal.at, master, group.as_str()).map(|it| it.address.clone()),
+            feeds_slave: self.follower(master, group.as_str()) == Some(index(heir)),
+            listed_by: (self.now < self.hosts[master].lost_at + LISTED).then(String::new),
+        }
     }
 }

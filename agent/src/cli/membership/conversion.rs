@@ -2,7 +2,7 @@
 
 use crate::{
     cli::{
-        apply::{all_speak, unwrapped},
+        apply::unwrapped,
         invite,
         language::say,
         operation::{Committed, Planned},
@@ -11,15 +11,16 @@ use crate::{
     daemon::goal,
     sync::proposal,
 };
-use anyhow::{Context, bail};
+use anyhow::Context;
 use rocketmq_agent_domain::{
     language::Text,
     operations::{
         conversion::{JOINS, Shift, Witness, outcome},
         membership::Operation,
+        preview::Request,
         step::Edit,
     },
-    register::{document::intent::Aim, protocol::Protocol},
+    register::document::intent::Aim,
     topology::Mode,
     vocabulary::Span,
 };
@@ -55,12 +56,11 @@ impl Committed {
             return self.follow(intent, &how).await;
         }
         self.is_free()?;
-        all_speak(&self.hosts, Protocol::CONVERSIONS)?;
         let begin = Operation::Convert(Shift::Begin(mode, witness.clone()));
         let first = proposal::after(&self.held, &begin).map_err(unwrapped)?;
         let (text, placement) = outcome(mode, &first.text, &first.topology, &first.placement)?;
         let last = Cluster::from_text(Path::new("cluster.toml"), text, Some(&placement))?;
-        self.is_in_sync().await?;
+        let plan = self.plan(&Request::Convert(mode)).await?;
         self.preview_files(&last)?;
         told(mode, &last).into_iter().try_for_each(say)?;
         let mut to_do = None;
@@ -74,27 +74,11 @@ impl Committed {
         }
         // The other hosts refuse a file that their memory is too small for, which ends the conversion before any stop.
         goal::of_host(first, &self.me)?;
-        self.carry_out(Aim::Convert(mode), Edit::Operation(begin), &how, to_do).await
-    }
-
-    /// Refuses a conversion while a broker is away or behind. A lost witness is no obstacle to the way back.
-    async fn is_in_sync(&self) -> anyhow::Result<()> {
-        let report = self.report().await?;
-        for seat in &self.document().placement().brokers {
-            let (group, host) = (&seat.group, &seat.host);
-            let why = match report.instance(group.as_str(), host) {
-                Some(member) if member.is_ready() => continue,
-                Some(member) => {
-                    member.reasons.first().map_or_else(|| Text::of(&member.state), |it| it.what.clone().into())
-                }
-                None => text!("its agent does not answer", "它的 agent 没有回答"),
-            };
-            bail!(text!(
-                "nothing was changed: {group} on {host} is not ready: {why}. `rocketmq-agent explain` says what to do",
-                "什么也没有改变：{host} 上的 {group} 未就绪：{why}。`rocketmq-agent explain` 说明该怎么做"
-            ));
+        if let Some(code) = how.ends_here()? {
+            return Ok(code);
         }
-        Ok(())
+        self.confirm(&Request::Convert(mode), &plan, &how).await?;
+        self.carry_out(Aim::Convert(mode), Edit::Operation(begin), &how.agreed(), to_do).await
     }
 }
 

@@ -1,11 +1,11 @@
 //! `host drain` and `host undrain`: let a host be switched off for a while without any client noticing.
 
-use super::{Drain, switchover::announce};
+use super::Drain;
 use crate::{
     cli::{
         audited::Audited,
         exit_code,
-        language::{complain, say},
+        language::say,
         operation::{Committed, Planned, Verdict},
     },
     config::settings::Settings,
@@ -15,23 +15,16 @@ use crate::{
 };
 use anyhow::bail;
 use rocketmq_agent_domain::{
-    cluster_file::choices::SyncPolicy,
-    health::{
-        drained::{can_stand_in, late},
-        fence::Fence,
-        report::{HostView, InstanceReport},
-    },
+    health::{drained::late, fence::Fence},
     operations::{
         finding,
         membership::{Operation, OperationError},
         precedence::interruptions,
+        preview::{Plan, Request},
+        step::Edit,
     },
-    placement::{
-        MASTER_ID,
-        drained::{Drained, NotDrained},
-    },
-    register::document::Document,
-    topology::Topology,
+    placement::drained::{Drained, NotDrained},
+    register::document::intent::Aim,
     vocabulary::{Boot, HostName, Span},
 };
 use std::process::ExitCode;
@@ -43,38 +36,18 @@ impl Committed {
         let (document, topology) = (self.held.document().clone(), self.topology()?);
         let until = duration.map(|Span(duration)| clock::now() + duration);
         let boot = self.boot(&host).filter(|_| !keep);
-        let end = match boot {
-            Some(_) => text!(
-                "{host} serves again by itself when it has booted and is in sync. If you boot it more than once, use --keep",
-                "{host} 重新启动并同步之后会自动恢复服务。如果要启动不止一次，请用 --keep"
-            ),
-            None => text!(
-                "{host} stays drained until you run `rocketmq-agent host undrain {host}`",
-                "在你运行 `rocketmq-agent host undrain {host}` 之前，{host} 保持维护状态"
-            ),
-        };
-        if !document.placement().drained.contains_key(&host) {
-            self.is_free()?;
-        }
         let drained = Drained { why: how.message.clone(), until, boot };
-        let operation = Operation::Drain { host: host.clone(), drained, force };
-        operation.carried_out(document.text(), &topology, document.placement())?;
-        let is_whole = document.placement().drained.contains_key(&host) || self.others_are_ready(&host).await?;
-        let moves = self.elections_off(&host).await?;
-        announce(&moves)?;
-        let is_outage = effects(&document, &topology, &host)? | hides_a_group(&document, &host)?;
-        if (is_outage || !is_whole) && !accept_outage {
-            complain(text!(
-                "drain refused: some clients could not send. Use --accept-outage to override",
-                "没有做任何更改：加上 --accept-outage 会继续"
-            ));
-            return Ok(exit_code::code(exit_code::FAILED));
-        }
-        say(end)?;
+        let request = Request::Drain { host: host.clone(), drained, force, accepts_outage: accept_outage };
+        let plan = self.plan(&request).await?;
         if let Some(code) = how.ends_here()? {
             return Ok(code);
         }
-        self.hand_over(moves, &how).await?;
+        self.confirm(&request, &plan, &how).await?;
+        let Plan::Commit { operation, moves, .. } = plan else { return Ok(exit_code::code(exit_code::OK)) };
+        if !moves.is_empty() {
+            self.carry_out(Aim::Rebalance(moves), Edit::Nothing, &how.agreed(), None).await?;
+            self.refresh().await?;
+        }
         // The same command again only follows the drain.
         if operation.carried_out(document.text(), &topology, document.placement())?.1 != *document.placement() {
             self.commit(operation, None, &how.message).await?;
@@ -181,94 +154,4 @@ impl Committed {
             }
         }
     }
-
-    /// Returns whether the hosts that will take the clients are ready.
-    async fn others_are_ready(&self, host: &HostName) -> anyhow::Result<bool> {
-        let report = self.report().await?;
-        let drained = &self.held.document().placement().drained;
-        let serves = |it: &InstanceReport| can_stand_in(self.document().placement(), it);
-        let is_ready = |view: &&HostView| {
-            let report = view.report.as_ref().filter(|_| view.unknown_since.is_none());
-            report.is_some_and(|it| it.blocked.is_empty() && it.instances.iter().all(serves))
-        };
-        let mut others = report.hosts.iter().filter(|view| view.host != *host && !drained.contains_key(&view.host));
-        let ill = others.find(|view| !is_ready(view));
-        if let Some(view) = ill {
-            say(text!(
-                "{} is not ready: clients may find no route or broker while {host} is off",
-                "{} 没有就绪：{host} 关闭期间，客户端可能找不到可用的主机",
-                view.host
-            ))?;
-        }
-        Ok(ill.is_none())
-    }
-}
-
-/// Describes what a drain means for clients. Returns whether some cannot send meanwhile.
-fn effects(document: &Document, topology: &Topology, host: &HostName) -> anyhow::Result<bool> {
-    let placement = document.placement();
-    let stays = |other: &HostName| other != host && !placement.drained.contains_key(other);
-    let mut masters = placement.brokers.iter().filter(|seat| seat.elected || seat.broker_id == MASTER_ID);
-    let has_others = masters.any(|seat| stays(&seat.host) && !placement.retiring.contains_key(&seat.group));
-    let waits = topology.needs_every_slave();
-    let is_strict = waits && topology.sync == SyncPolicy::Strict;
-    if !has_others {
-        say(text!(
-            "no other host has a master: nobody can send while {host} is off",
-            "没有其他主机有主节点：{host} 关闭期间谁也不能发送"
-        ))?;
-    }
-    for group in placement.masters_on(host) {
-        let words = text!(
-            "{group}: its master on {host} takes no more messages, and clients send to the others",
-            "{group}：它在 {host} 上的主节点不再接收消息，客户端会发送到其他主节点"
-        );
-        say(&words)?;
-    }
-    for group in placement.brokers_on(host).filter(|seat| seat.elected).map(|seat| &seat.group) {
-        say(text!(
-            "{group}: when {host} goes off, sends can fail for some seconds, until the controllers drop its member there",
-            "{group}：{host} 关闭时，在 controller 去掉它在那里的成员之前，发送可能失败几秒钟"
-        ))?;
-    }
-    for (group, master) in placement.slaves_on(host).filter(|(_, master)| waits && stays(master)) {
-        let words = match topology.version.is_5() {
-            _ if is_strict => text!(
-                "{group}: sends to {master} are not acknowledged while {host} is off (broker.sync = \"strict\")",
-                "{group}：{host} 关闭期间，发送到 {master} 的消息不会被确认（broker.sync = \"strict\"）"
-            ),
-            true => text!(
-                "{group}: {master} acknowledges messages alone while {host} is off",
-                "{group}：{host} 关闭期间，{master} 独自确认消息"
-            ),
-            false => text!(
-                "{group}: sends to {master} are answered SLAVE_NOT_AVAILABLE while {host} is off",
-                "{group}：{host} 关闭期间，发送到 {master} 的消息会得到 SLAVE_NOT_AVAILABLE"
-            ),
-        };
-        say(&words)?;
-    }
-    if document.config_hosts().len() == 2 && document.config_hosts().contains(host) {
-        say(text!(
-            "while {host} is off, no change of the cluster file can be committed",
-            "{host} 关闭期间，无法提交集群文件的更改"
-        ))?;
-    }
-    Ok(!has_others || is_strict && placement.slaves_on(host).next().is_some())
-}
-
-/// Names the groups whose other members are drained already. Returns whether there are any.
-fn hides_a_group(document: &Document, host: &HostName) -> anyhow::Result<bool> {
-    let (placement, mut hides) = (document.placement(), false);
-    for group in placement.brokers_on(host).map(|seat| &seat.group) {
-        let mut others = placement.members(group).filter(|seat| seat.host != *host).peekable();
-        if others.peek().is_some() && others.all(|seat| placement.drained.contains_key(&seat.host)) {
-            say(text!(
-                "{group}: all its members are on drained hosts, and nobody can read it while they are off",
-                "{group}：它的成员都在维护中的主机上，这些主机关闭期间谁也不能读取它"
-            ))?;
-            hides = true;
-        }
-    }
-    Ok(hides)
 }

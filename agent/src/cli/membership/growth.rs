@@ -13,17 +13,17 @@ use crate::{
 };
 use anyhow::{Context, bail};
 use rocketmq_agent_domain::{
-    cluster_file::{choices::SyncPolicy, with_groups, with_host, with_topics_from, without_host},
+    cluster_file::{with_groups, with_host, with_topics_from, without_host},
     health::{fence::Fence, service::Service},
     language::Text,
     operations::{
         conversion::with_broker_host,
         membership::{Operation, OperationError},
         precedence,
+        preview::Request,
         step::{Amendment, Edit},
-        tails,
     },
-    placement::{PlacementError, drained::Drained},
+    placement::PlacementError,
     register::{document::intent::Aim, protocol::Protocol},
     vocabulary::BrokerName,
 };
@@ -98,51 +98,15 @@ impl Committed {
         if let Some(intent) = self.running(&format!("remove-host-{host}")) {
             return self.follow(intent, &how).await;
         }
-        self.is_free()?;
-        let (topology, placement) = (self.topology()?, self.held.document().placement().clone());
-        if topology.host(&host).is_none() {
-            return Err(OperationError::UnknownHost(host).into());
+        let topology = self.topology()?;
+        if topology.host(&host).is_some() {
+            let text = without_host(self.document().text(), &host).context(UNREADABLE)?;
+            if topology.mode.has_controllers() {
+                // Too few hosts may be left for the controllers, or for the members of a group.
+                self.edited(text)?;
+            }
         }
-        let masters: Vec<BrokerName> = placement.masters_on(&host).cloned().collect();
-        if !masters.is_empty() && !self.answers(&host) {
-            bail!(text!(
-                "nothing was changed: {host} does not answer; use `rocketmq-agent host replace` for a lost host",
-                "没有做任何更改：{host} 没有回答；`rocketmq-agent host replace` 让另一台主机接替它"
-            ));
-        }
-        if topology.needs_every_slave() && topology.sync == SyncPolicy::Strict {
-            bail!(text!(
-                "nothing was changed: with broker.sync = \"strict\", masters acknowledge nothing until their new slaves have all messages. Set it to \"available\" first",
-                "没有做任何更改：broker.sync = \"strict\" 时，在新的从节点拥有全部消息之前，主节点不确认任何消息。请先把它设为 \"available\""
-            ));
-        }
-        // Masters stop waiting for the slaves of this host before those stop.
-        let drain = Operation::Drain { host: host.clone(), drained: Drained::default(), force: false };
-        drain.carried_out(self.held.document().text(), &topology, &placement)?;
-        let mut moves = self.elections_off(&host).await?;
-        for group in masters {
-            let Some(slave) = placement.members(&group).find(|seat| seat.host != host) else {
-                bail!(text!(
-                    "nothing was changed: only {host} has the messages of {group}; run `rocketmq-agent group remove {group}` first",
-                    "没有做任何更改：只有 {host} 有 {group} 的消息；请先运行 `rocketmq-agent group remove {group}`"
-                ));
-            };
-            moves.push((group.clone(), slave.host.clone()));
-        }
-        let text = without_host(self.document().text(), &host).context(UNREADABLE)?;
-        if topology.mode.has_controllers() {
-            // Too few hosts may be left for the controllers, or for the members of a group.
-            self.edited(text)?;
-        }
-        let report = self.report().await?;
-        for line in tails::on(&host, &placement, &report).map(|group| tails::warning(&host, group)) {
-            say(text!("warning: {line}", "警告：{line}"))?;
-        }
-        say(text!(
-            "{host} leaves the cluster file when its clients have left; other hosts then copy the messages of its groups",
-            "客户端离开之后，{host} 会离开集群文件；其他主机随后复制它的组的消息"
-        ))?;
-        self.move_masters(Aim::RemoveHost { host, moves }, how).await
+        self.perform(Request::RemoveHost(host), how.into()).await
     }
 
     pub async fn recommission(mut self, group: BrokerName, how: Planned) -> anyhow::Result<ExitCode> {

@@ -1,61 +1,43 @@
-//! `group promote`, `host replace` and `host rebuild`. Without the master's host they are one commit, which outranks all
-//! other operations. The hosts do the rest by themselves.
+//! The commands that change masters: `group switchover`, `group promote`, `cluster rebalance`, `host replace` and
+//! `host rebuild`. Each follows the same operation if it runs, or else previews and submits one.
 
-use super::{How, switchover::announce};
+use super::How;
 use crate::{
     cli::{
         apply::unwrapped,
         exit_code,
         language::{complain, say},
-        operation::{Committed, Verdict},
+        operation::{Committed, Planned, Verdict},
         question::typed,
     },
     sync::proposal,
 };
 use rocketmq_agent_domain::{
-    cluster_file::choices::SyncPolicy,
     health::{cluster::ClusterReport, report::InstanceReport},
-    language::Text,
     operations::{
-        membership::{Operation, promotions},
-        precedence::interruptions,
+        membership::Operation,
+        preview::{Plan, Request},
         progress::promotion_runs,
-        step::Edit,
+        step::{Edit, elected_master},
         waiver::Waived,
     },
-    placement::{Placement, timeline::Heirs},
-    register::document::{
-        Document,
-        intent::{Aim, Intent, Move},
-    },
-    topology::Mode,
+    placement::Placement,
+    register::document::intent::{Aim, Intent, Move},
     vocabulary::{Address, BrokerName, HostName, Role},
 };
 use std::process::ExitCode;
 
-/// Describes which messages are missing when the slaves of a lost host go on without it.
-fn given_up(lost: &HostName, document: &Document) -> Text {
-    match document.topology().map(|topology| (topology.mode, topology.sync)) {
-        Ok((Mode::SyncSlaves, SyncPolicy::Strict)) => {
-            text!(
-                "{lost} does not answer: the slaves of its masters have every message that was acknowledged",
-                "{lost} 没有回答：它的主节点的从节点有每一条已确认的消息"
-            )
-        }
-        Ok((Mode::SyncSlaves, SyncPolicy::Available)) => {
-            text!(
-                "{lost} does not answer: messages that its masters acknowledged alone are given up. If it returns, it sets them aside",
-                "{lost} 没有回答：它的主节点在没有从节点时确认的内容会被放弃；如果它回来，这些内容会保存在那里"
-            )
-        }
-        _ => text!(
-            "{lost} does not answer: messages that it had not replicated are given up. If it returns, it sets them aside",
-            "{lost} 没有回答：它的从节点没有收到的内容会被放弃；如果它回来，这些内容会保存在那里"
-        ),
+impl From<Planned> for How {
+    fn from(planned: Planned) -> Self {
+        Self { planned, accept_loss: false, accept_stale: false, accept_lost_topics: false }
     }
 }
 
 impl How {
+    fn waived(&self) -> Waived {
+        Waived { stale: self.accept_stale, lost_topics: self.accept_lost_topics, unread: self.accept_loss }
+    }
+
     /// Asks, unless the flags answer. Returns the exit status if the command ends here.
     pub(super) fn refusal(&self, lost: Option<&HostName>) -> anyhow::Result<Option<ExitCode>> {
         let Some(lost) = lost else { return self.planned.ends_here() };
@@ -80,23 +62,35 @@ fn leads(placement: &Placement, report: &ClusterReport, (group, host): &Move) ->
 }
 
 impl Committed {
-    /// Returns for each of these groups the slave whose log reaches furthest. It has every message that any slave has. A
-    /// store of an earlier timeline may be longer, but lacks what came after it. Groups of which no slave answers are left
-    /// out.
-    pub async fn heirs(&self, groups: impl IntoIterator<Item = &BrokerName>) -> anyhow::Result<Heirs> {
-        let report = self.report().await?;
-        let placement = self.document().placement();
-        let longest = |group: &BrokerName| {
-            let slaves = placement.slaves(group).filter(|slave| self.answers(&slave.host));
-            let known = slaves.filter_map(|slave| Some((report.instance(group.as_str(), &slave.host)?, &slave.host)));
-            let longest = known.max_by_key(|(it, _)| (it.timeline, it.in_sync_at.is_some(), it.max_offset));
-            longest.map(|(_, host)| (group.clone(), host.clone()))
-        };
-        Ok(groups.into_iter().filter_map(longest).collect())
+    fn running_switchover(&self, group: &BrokerName, to: Option<&HostName>) -> Option<Intent> {
+        let is_same = |(_, host): &Move| to.is_none_or(|to| to == host);
+        self.running(&format!("switchover-{group}")).filter(|it| it.aim.moves().iter().all(is_same))
+    }
+
+    pub(super) async fn switch_over(
+        self,
+        group: BrokerName,
+        to: Option<HostName>,
+        how: Planned,
+    ) -> anyhow::Result<ExitCode> {
+        match self.running_switchover(&group, to.as_ref()) {
+            Some(intent) => self.follow(intent, &how).await,
+            None => self.perform(Request::Switchover { group, to }, how.into()).await,
+        }
+    }
+
+    pub(super) async fn rebalance(self, how: Planned) -> anyhow::Result<ExitCode> {
+        match self.running("rebalance") {
+            Some(intent) => self.follow(intent, &how).await,
+            None => self.perform(Request::Rebalance, how.into()).await,
+        }
     }
 
     pub(super) async fn promote(self, group: BrokerName, to: Option<HostName>, how: How) -> anyhow::Result<ExitCode> {
         let (placement, report) = (self.document().placement(), self.report().await?);
+        if placement.is_elected(&group) && elected_master(placement, &report, &group).is_some() {
+            return self.switch_over(group, to, how.planned).await;
+        }
         let master = placement.master(&group);
         if let Some(host) = master.filter(|master| to.as_ref().is_none_or(|to| to == *master))
             && report
@@ -108,12 +102,7 @@ impl Committed {
                 None => self.until_promoted(&[(group, host.clone())]).await,
             };
         }
-        let lost = master.filter(|host| !self.answers(host)).cloned();
-        let to = match to {
-            None => self.heirs([&group]).await?.remove(&group),
-            named => named,
-        };
-        self.change(Operation::Promote { group, to, is_lost: lost.is_some() }, lost, how).await
+        self.perform(Request::Promote { group, to, waived: how.waived() }, how).await
     }
 
     pub(super) async fn replace(
@@ -125,61 +114,34 @@ impl Committed {
     ) -> anyhow::Result<ExitCode> {
         let is_same =
             |it: &Intent| matches!(&it.aim, Aim::Replace { by: new, address: at, .. } if (new, at) == (&by, &address));
-        let lost = (!self.answers(&host)).then(|| host.clone());
-        if let Some(intent) = self.running(&format!("replace-{host}")).filter(is_same).filter(|_| lost.is_none()) {
-            return self.follow(intent, &how.planned).await;
+        match self.running(&format!("replace-{host}")).filter(is_same).filter(|_| self.answers(&host)) {
+            Some(intent) => self.follow(intent, &how.planned).await,
+            None => self.perform(Request::Replace { host, by, address, waived: how.waived() }, how).await,
         }
-        let heirs = self.heirs(self.document().placement().masters_on(&host)).await?;
-        self.change(Operation::Replace { lost: host, by, address, heirs }, lost, how).await
     }
 
-    async fn change(mut self, operation: Operation, lost: Option<HostName>, how: How) -> anyhow::Result<ExitCode> {
-        let (next, before) = (proposal::after(&self.held, &operation).map_err(unwrapped)?, self.document());
-        let moves = promotions(before.placement(), &next.placement);
-        let moves: Vec<Move> = moves.map(|(group, timeline)| (group.clone(), timeline.from.clone())).collect();
-        announce(&moves)?;
-        match &lost {
-            _ if moves.is_empty() => {}
-            Some(lost) => {
-                say(given_up(lost, before))?;
-                self.are_lost(&moves).await?;
+    /// Previews a request, asks, and follows it to its end.
+    pub(super) async fn perform(mut self, request: Request, how: How) -> anyhow::Result<ExitCode> {
+        let plan = self.plan(&request).await?;
+        if let Request::Replace { host, by, address, .. } = request.clone() {
+            let heirs = plan.moves().iter().cloned().collect();
+            let next = proposal::after(&self.held, &Operation::Replace { lost: host, by, address, heirs })
+                .map_err(unwrapped)?;
+            if next.text != self.document().text() {
+                self.preview(&next)?;
             }
-            None => say(text!(
-                "the old master stops first, and the new master copies its last messages: none is lost",
-                "主节点先停止，新的主节点取回它缺少的内容：不会丢失消息"
-            ))?,
         }
-        self.can_take_over(&moves, Waived { stale: how.accept_stale, lost_topics: how.accept_lost_topics }).await?;
-        let elections = match &operation {
-            Operation::Replace { lost: host, .. } => self.elections_off(host).await?,
-            _ => Vec::new(),
+        if plan != Plan::Nothing {
+            if let Some(code) = how.refusal(if let Plan::Commit { lost, .. } = &plan { lost.as_ref() } else { None })? {
+                return Ok(code);
+            }
+            self.confirm(&request, &plan, &how.planned).await?;
+        }
+        let (operation, lost, moves) = match plan {
+            Plan::Nothing => return Ok(exit_code::code(exit_code::OK)),
+            Plan::Intent(aim) => return self.submit(aim, Edit::Nothing, &how.planned.agreed()).await,
+            Plan::Commit { operation, lost, moves } => (operation, lost, moves),
         };
-        announce(&elections)?;
-        if next.text != before.text() {
-            self.preview(&next)?;
-        }
-        if next.placement.controllers != before.placement().controllers {
-            say(text!(
-                "the other controllers, and then the brokers, need a restart to know the new controller. Until then, another loss stops elections",
-                "其他 controller 以及之后的 broker 需要重启才能认识新的 controller。在此之前，再丢失一台主机就无法选举"
-            ))?;
-        }
-        if let (None, Operation::Replace { lost: host, by, address, .. }) = (&lost, operation.clone()) {
-            // Its masters hand over first, so that nothing is lost that only they have.
-            let moves = [moves, elections].concat();
-            return self.submit(Aim::Replace { host, by, address, moves }, Edit::Nothing, &how.planned).await;
-        }
-        interruptions(before, &operation).into_iter().try_for_each(say)?;
-        for host in before.placement().drained.keys().filter(|it| !next.placement.drained.contains_key(*it)) {
-            say(text!("the drain of {host} ends", "{host} 的维护会结束"))?;
-        }
-        if let Some(code) = how.refusal(lost.as_ref())? {
-            return Ok(code);
-        }
-        if lost.is_some() && !how.planned.yes {
-            // The host may have come back while the question was open.
-            self.are_lost(&moves).await?;
-        }
         self.commit(operation, lost.as_ref(), &how.planned.message).await?;
         let code = self.until_promoted(&moves).await?;
         if lost.is_some() && !moves.is_empty() {

@@ -19,7 +19,7 @@ use rocketmq_agent_domain::{
     language::Text,
     operations::{
         membership::Operation,
-        precedence,
+        preview,
         step::{Amendment, Edit},
     },
     register::{
@@ -52,6 +52,11 @@ pub struct Planned {
 }
 
 impl Planned {
+    /// Returns the options for the steps after a person has agreed.
+    pub fn agreed(&self) -> Self {
+        Self { message: self.message.clone(), dry_run: false, yes: true }
+    }
+
     /// Returns the exit status if the command ends here, because nothing is to be changed.
     pub fn ends_here(&self) -> anyhow::Result<Option<ExitCode>> {
         self.ends_unless(|| asked(text!("do it", "执行")))
@@ -87,6 +92,10 @@ async fn newest(client: &Client) -> anyhow::Result<Held> {
     held.context(text!("the hosts have not agreed on a first document yet", "各主机还没有就第一份文件达成一致"))
 }
 
+fn silent(hosts: &[HostConfig]) -> BTreeSet<HostName> {
+    hosts.iter().filter(|it| it.state.is_none()).map(|it| it.host.clone()).collect()
+}
+
 impl Committed {
     pub async fn read(settings: &Settings) -> anyhow::Result<Self> {
         let client = Client::new(settings.control_socket.clone());
@@ -96,8 +105,15 @@ impl Committed {
         let held = newest(&client).await?;
         let ClusterConfig { seen_from: me, hosts } = client.status().await?;
         all_speak(&hosts, Protocol::TIMELINES)?;
-        let silent = hosts.iter().filter(|it| it.state.is_none()).map(|it| it.host.clone()).collect();
+        let silent = silent(&hosts);
         Ok(Self { me, client, agent: status::own_agent(settings), held, hosts, silent })
+    }
+
+    /// Finds out again which hosts answer.
+    pub async fn ask_hosts(&mut self) -> anyhow::Result<()> {
+        self.hosts = self.client.status().await?.hosts;
+        self.silent = silent(&self.hosts);
+        Ok(())
     }
 
     pub fn document(&self) -> &Document {
@@ -140,10 +156,7 @@ impl Committed {
 
     /// Refuses a planned operation while another one runs.
     pub fn is_free(&self) -> anyhow::Result<()> {
-        match precedence::obstacle(self.document()).map(precedence::under_way) {
-            Some(why) => bail!(text!("nothing was changed: {why}", "什么也没有改变：{why}")),
-            None => Ok(()),
-        }
+        preview::is_free(self.document()).map_err(anyhow::Error::msg)
     }
 
     /// Returns whether all hosts can take part in an intent.
@@ -179,14 +192,7 @@ impl Committed {
         how: &Planned,
         to_do: Option<Text>,
     ) -> anyhow::Result<ExitCode> {
-        self.is_free()?;
-        all_speak(&self.hosts, Protocol::INTENTS)?;
-        if self.document().trial().is_some() && !matches!(aim, Aim::Stop(_) | Aim::Start(_) | Aim::Resync(_)) {
-            bail!(text!(
-                "nothing was changed: the last change is not confirmed yet. Run `rocketmq-agent confirm` or `rollback` first",
-                "什么也没有改变：上一次更改还没有确认。请先运行 `rocketmq-agent confirm` 或 `rollback`"
-            ));
-        }
+        preview::may_begin(&aim, self.document(), &apply::agents(&self.hosts)).map_err(anyhow::Error::msg)?;
         if let Some(code) = how.ends_here()? {
             return Ok(code);
         }

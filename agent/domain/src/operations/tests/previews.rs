@@ -1,0 +1,83 @@
+//! Tests previews on the same cluster.
+
+use super::*;
+use crate::operations::{
+    preview::{Answers, Count, Facts, Halt, LifeSigns, Plan, Preview, Request, preview},
+    waiver::Waived,
+};
+
+fn idle() -> Scene {
+    let mut scene = switchover();
+    scene.commit(Amendment { edit: Edit::Nothing, intents: Vec::new(), message: "".into() });
+    scene
+}
+
+/// The brokers find 775 for `count`, and these signs of life.
+fn previewed(scene: &Scene, request: &Request, count: Option<Count>, signs: &LifeSigns) -> Preview {
+    let report = &ClusterReport::new(scene.hosts[0].report.as_ref().unwrap(), scene.hosts.clone());
+    let agents = &scene
+        .hosts
+        .iter()
+        .filter(|it| it.unknown_since.is_none())
+        .map(|it| (it.host.clone(), Protocol::OWN))
+        .collect();
+    let (document, topology, mut answers) = (&scene.document, &scene.document.topology().unwrap(), Answers::default());
+    loop {
+        let found = preview(
+            request,
+            Facts { document, topology, report, agents, answers: &answers, agreed: &[], in_words: |_| String::new() },
+        );
+        match found.outcome.clone() {
+            Err(Halt::Count(asked, next)) => {
+                drop(answers.counts.insert((asked, next), (count == Some(asked)).then(|| "775".into())))
+            }
+            Err(Halt::Signs(next)) => drop(answers.signs.insert(next, signs.clone())),
+            _ => return found,
+        }
+    }
+}
+
+fn promotion(waived: Waived) -> Request {
+    Request::Promote { group: group(), to: None, waived }
+}
+
+#[test]
+fn every_planned_move_refuses_an_heir_that_lacks_unread_messages() {
+    let replace =
+        Request::Replace { host: vm(2), by: vm(3), address: "10.0.0.3".parse().unwrap(), waived: Waived::default() };
+    let (switchover, convert) =
+        (Request::Switchover { group: group(), to: None }, Request::Convert(crate::topology::Mode::Controller));
+    for request in [switchover, promotion(Waived::default()), replace, Request::RemoveHost(vm(2)), convert] {
+        let outcome = |count| previewed(&idle(), &request, count, &LifeSigns::default()).outcome;
+        assert!(outcome(None).is_ok(), "{request:?}: {:?}", outcome(None));
+        for count in [Count::Missing, Count::Numbering] {
+            assert!(matches!(outcome(Some(count)), Err(Halt::Refusal(why)) if why.contains("775")), "{request:?}");
+        }
+    }
+}
+
+#[test]
+fn a_promotion_with_accept_loss_names_the_loss_and_promises_nothing() {
+    let request = promotion(Waived { unread: true, ..Waived::default() });
+    let found = previewed(&idle(), &request, Some(Count::Missing), &LifeSigns::default());
+    assert!(matches!(found.outcome, Ok(Plan::Commit { lost: None, .. })));
+    assert_eq!(&*found.lines[1], "given up: vm1 lacks unread messages of broker-b: 775");
+    assert!(found.lines[2].ends_with("copies its last messages"));
+}
+
+#[test]
+fn a_master_that_anybody_still_sees_is_not_lost() {
+    let (mut scene, none) = (idle(), LifeSigns::default);
+    scene.hosts[1].unknown_since = Some(scene.now);
+    let request = promotion(Waived { stale: true, ..Waived::default() });
+    assert!(
+        matches!(previewed(&scene, &request, None, &none()).outcome, Err(Halt::Doubt { .. })),
+        "its slave is ready"
+    );
+    scene.instance(1, "broker-b").state = State::NotReady;
+    let outcome = |signs| previewed(&scene, &request, None, &signs).outcome;
+    assert!(matches!(outcome(LifeSigns { answers_at: Some("a".into()), ..none() }), Err(Halt::Refusal(_))));
+    assert!(matches!(outcome(LifeSigns { feeds_slave: true, ..none() }), Err(Halt::Doubt { .. })));
+    assert!(matches!(outcome(LifeSigns { listed_by: Some("n".into()), ..none() }), Err(Halt::Doubt { .. })));
+    assert!(matches!(outcome(none()), Ok(Plan::Commit { lost: Some(_), .. })));
+}
