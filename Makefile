@@ -205,7 +205,7 @@ soak: hosts-tools ## Losses of power at random moments under load, SOAK=50 of th
 campaign: hosts-tools $(if $(RELEASE),target/packages/$(RELEASE)/built) ## Faults and operations at random, judged by what clients saw: MINUTES=60 SEED=n MODE=2m-2s-sync
 	tests/hosts/run.sh --campaign
 
-guarantees: ## Write the tables of docs/guarantees.md from the runs in target/campaign
+guarantees: ## Write the tables of docs/internals/campaign-results.md from the runs in target/campaign
 	cargo test --test hosts -- --guarantees
 
 # What the claims run on, and the tests themselves: the one waits for downloads, the other for a single core at its end.

@@ -1,4 +1,4 @@
-//! The agent: thin adapters around one reconcile loop. `rocketmq-agent-domain` makes the decisions.
+//! The agent: all I/O, around one reconcile loop. `rocketmq-agent-domain` makes the decisions.
 //!
 //! The modules are listed in the order of their dependencies: each uses only those above it (`tests/layering.rs`).
 

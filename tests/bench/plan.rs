@@ -88,6 +88,6 @@ fn main() -> Result<(), Box<dyn Error>> {
     }
     // Leave out the second placement: it is an alternative to the first and not an additional part.
     let sum = |times: &[f64; PARTS.len()]| times.iter().sum::<f64>() - times[2];
-    println!("{HOSTS} hosts: file to plans\t{:.1} ms\t\t\t≤ 100 ms", median(rounds.iter().map(sum).collect()) * 1e3);
+    println!("{HOSTS} hosts: file to plans\t{:.1} ms\t\t\t", median(rounds.iter().map(sum).collect()) * 1e3);
     Ok(())
 }

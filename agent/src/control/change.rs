@@ -190,7 +190,10 @@ pub fn in_words(ended: Ended, document: &Document) -> Applied {
             Applied::Unknown { why }
         }
         Ended::Decided(ChangeOutcome::Confirmed { .. } | ChangeOutcome::Unconfirmed { .. }) => Applied::Unknown {
-            why: text!("the config hosts committed another change instead of this one", "决定的不是所请求的"),
+            why: text!(
+                "the config hosts committed another change instead of this one",
+                "config host 提交了另一个变更，而不是这一个"
+            ),
         },
         Ended::NotBegun(why) => Applied::Refused { why: Text::of(&why) },
         Ended::Refused(why) => Applied::Refused { why },

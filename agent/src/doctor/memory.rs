@@ -75,7 +75,7 @@ fn shared(host: &Host, own: &Inventory) -> Option<Finding> {
     Some(Finding::warn(
         text!(
             "this cluster sizes its heaps for all host memory, but shares the host with other clusters ({others})",
-            "这个集群按主机的全部内存来规划，而这里还有别的集群（{others}）"
+            "这个集群按主机的全部内存计算堆大小，但主机上还有其他集群（{others}）"
         ),
         text!(
             "set memory under [limits] in the cluster.toml of each cluster, so that they fit together",

@@ -39,7 +39,7 @@ pub struct Cluster {
 }
 
 impl Cluster {
-    /// Returns its heading in docs/guarantees.md.
+    /// Returns its heading in docs/internals/campaign-results.md.
     pub fn name(&self) -> String {
         let mode = match self.mode {
             "strict" => "`2m-2s-sync` with `sync = \"strict\"`".to_owned(),

@@ -39,7 +39,7 @@ use std::{
 
 /// More episodes than a day has time for.
 const ENDLESS: usize = 5000;
-/// The line of docs/guarantees.md after which the campaign writes.
+/// The line of campaign-results.md after which the campaign writes.
 const TABLES: &str = "<!-- `make guarantees` writes the rest. -->\n";
 
 /// What `make campaign` was asked for.
@@ -202,7 +202,7 @@ pub fn main() -> ExitCode {
     }
 }
 
-/// Writes the tables of docs/guarantees.md from all runs in target/campaign. A cluster without a run keeps its table.
+/// Writes the tables of campaign-results.md from all runs in target/campaign. A cluster without a run keeps its table.
 pub fn write_guarantees() -> ExitCode {
     let runs = fs::read_dir(root().join("target/campaign")).into_iter().flatten().flatten();
     let lines: String = runs.filter_map(|run| fs::read_to_string(run.path().join("costs")).ok()).collect();

@@ -28,7 +28,7 @@ pub fn milestones(intent: &Intent, document: &Document, report: &ClusterReport) 
     match aim {
         Aim::Upgrade(it) if it.failure.is_some() => {
             lines.extend(it.failure.as_ref().map(Text::from));
-            lines.push(text!("all hosts roll back to the previous release", "恢复之前的版本"));
+            lines.push(text!("all hosts roll back to the previous release", "所有主机回滚到之前的版本"));
         }
         Aim::Upgrade(it) if is_done || intent.outcome.is_none() => {
             let stages = stages(it, document.placement()).unwrap_or_default();

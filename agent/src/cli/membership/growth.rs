@@ -159,7 +159,7 @@ impl Committed {
         retire.carried_out(document.text(), &self.topology()?, document.placement())?;
         say(text!(
             "{group}: clients send to the other groups, and its brokers stop when its messages are consumed",
-            "{group}：客户端发送到其他组，全部读完后它的 broker 停止"
+            "{group}：客户端改向其他组发送；它的消息消费完后，它的 broker 停止"
         ))?;
         if self.report().await.is_ok_and(|report| Service::of(&report).depends_on(group.as_str())) {
             say(text!(

@@ -44,7 +44,7 @@ impl How {
         if self.planned.yes && !self.planned.dry_run && !self.accept_loss {
             complain(text!(
                 "a host does not answer. Use --accept-loss to give up the messages that only it has",
-                "有一台主机没有回答：--accept-loss 表示可以放弃它的消息"
+                "有一台主机没有回答。如需放弃只有它才有的消息，请加上 --accept-loss"
             ));
             return Ok(Some(exit_code::code(exit_code::USAGE)));
         }

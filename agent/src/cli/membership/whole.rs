@@ -91,7 +91,7 @@ impl Committed {
         if let Some(silent) = self.silent.first().filter(|_| !force) {
             bail!(text!(
                 "nothing was changed: {silent} does not answer, and its brokers would keep running. Use --force to continue without it",
-                "没有做任何更改：{silent} 没有回答，它的 broker 会继续运行。--force 会在没有它的情况下继续"
+                "没有做任何更改：{silent} 没有回答，它的 broker 会继续运行。如需跳过它，请加上 --force"
             ));
         }
         let phases = self.phases(&Verb::Stop)?;
@@ -105,7 +105,7 @@ impl Committed {
                 "然后每个 agent 移除自己，【所有消息都会删除】"
             ),
         })?;
-        let question = text!("type {name} to destroy the cluster", "输入 {name} 以放弃这个集群");
+        let question = text!("type {name} to destroy the cluster", "输入 {name} 以销毁这个集群");
         if let Some(code) = how.ends_unless(|| typed(question, name.as_str()))? {
             return Ok(code);
         }

@@ -64,7 +64,7 @@ impl Draft<'_> {
         if let Some(view) = ill {
             self.say(text!(
                 "{} is not ready: clients may find no route or broker while {host} is off",
-                "{} 没有就绪：{host} 关闭期间，客户端可能找不到可用的主机",
+                "{} 没有就绪：{host} 关闭期间，客户端可能找不到路由或 broker",
                 view.host
             ));
         }

@@ -124,7 +124,7 @@ impl Draft<'_> {
             let (what, flags) = (Text::join(&whats, "; "), flags.join(" "));
             return Err(text!(
                     "nothing was changed: the slave of {group} on {host}: {what}. Run `rocketmq-agent group promote {group} {flags}` to promote it anyway",
-                    "没有做任何更改：{host} 上 {group} 的从节点：{what}。`rocketmq-agent group promote {group} {flags}` 会以它已有的内容继续"
+                    "没有做任何更改：{host} 上 {group} 的从节点：{what}。如仍要提升它，请运行 `rocketmq-agent group promote {group} {flags}`"
                 ).into());
         }
         if let Some(at) = slave.in_sync_in(newest).map(self.facts.in_words) {

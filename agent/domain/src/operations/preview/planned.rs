@@ -46,7 +46,7 @@ impl Draft<'_> {
         if let Some(master) = self.placement.master(group).filter(|host| !self.answers(host)) {
             return Err(text!(
                 "nothing was changed: {master} does not answer. Run `rocketmq-agent group promote {group}` to fail over without it",
-                "没有做任何更改：{master} 没有回答；`rocketmq-agent group promote {group}` 会在没有它的情况下继续"
+                "没有做任何更改：{master} 没有回答。如需不等它就切换，请运行 `rocketmq-agent group promote {group}`"
             ).into());
         }
         let to = to.cloned().or_else(|| self.heir(group));
@@ -138,7 +138,7 @@ impl Draft<'_> {
         if placement.masters_on(host).next().is_some() && !self.answers(host) {
             return Err(text!(
                 "nothing was changed: {host} does not answer; use `rocketmq-agent host replace` for a lost host",
-                "没有做任何更改：{host} 没有回答；`rocketmq-agent host replace` 让另一台主机接替它"
+                "没有做任何更改：{host} 没有回答；主机已丢失时请用 `rocketmq-agent host replace`"
             )
             .into());
         }

@@ -31,12 +31,12 @@ fn given_up(lost: &HostName, topology: &Topology) -> Text {
         (Mode::SyncSlaves, SyncPolicy::Available) => {
             text!(
                 "{lost} does not answer: messages that its masters acknowledged alone are given up. If it returns, it sets them aside",
-                "{lost} 没有回答：它的主节点在没有从节点时确认的内容会被放弃；如果它回来，这些内容会保存在那里"
+                "{lost} 没有回答：它的主节点独自确认的消息将被放弃。如果它恢复，会另存这些消息"
             )
         }
         _ => text!(
             "{lost} does not answer: messages that it had not replicated are given up. If it returns, it sets them aside",
-            "{lost} 没有回答：它的从节点没有收到的内容会被放弃；如果它回来，这些内容会保存在那里"
+            "{lost} 没有回答：它尚未复制的消息将被放弃。如果它恢复，会另存这些消息"
         ),
     }
 }
