@@ -150,7 +150,8 @@ fn no_source_file_is_longer_than_400_lines() {
 /// Commands that a person runs may write too; `rocketmq` has the requests themselves.
 #[test]
 fn only_the_converger_changes_a_running_jvm() {
-    const WRITES: [&str; 13] = [
+    const WRITES: [&str; 14] = [
+        ".delete_queues(",
         ".update_config(",
         ".create_topic(",
         ".create_subscription_group(",

@@ -12,6 +12,7 @@ mod elected;
 mod grant;
 mod memory;
 mod questions;
+mod queues;
 mod repair;
 mod resync;
 mod seek;

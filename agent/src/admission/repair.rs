@@ -62,6 +62,9 @@ impl Seeker<'_> {
                     warn!(instance = %name, "{name} may deliver the messages of the last minute again: {error:#}");
                 }
             }
+            Repair::Queues(host, end) => self.repair_queues(&host, end).await.inspect_err(|error| {
+                warn!(instance = %name, "{name}: cannot compare or repair its queues: {error:#}");
+            })?,
             Repair::Epochs(epochs) => self.in_store(|store| elected::set_epochs(store, &epochs))??,
             Repair::Depose => self.leader().await?.depose(cluster, group).await?,
             Repair::ForgetGroup(ids) => self.leader().await?.forget(cluster, group, &ids).await?,

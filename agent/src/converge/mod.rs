@@ -10,6 +10,7 @@ pub mod fences;
 mod lease;
 pub mod metadata;
 mod namesrvs;
+mod queues;
 mod registration;
 mod resend;
 mod reserve;
@@ -24,7 +25,7 @@ use crate::{
         acl,
         remoting::{Broker, Client},
     },
-    sync::Cuts,
+    sync::{AddressBook, Cuts},
 };
 use rocketmq_agent_domain::{
     desired::{Desired, Instance},
@@ -78,6 +79,8 @@ pub struct Inputs {
     pub peers: Arc<Peers>,
     pub account: Option<Account>,
     pub cuts: Arc<Cuts>,
+    /// The way to the other hosts' logs.
+    pub book: Option<Arc<AddressBook>>,
 }
 
 impl Inputs {
@@ -142,6 +145,7 @@ impl Jvm {
             broker::run(self.clone(), fenced, news),
             lease::run(beside(), told),
             rewind::run(beside()),
+            queues::run(beside()),
             metadata::run(beside()),
             metadata::heirs::run(beside()),
             metadata::offsets::run(beside()),

@@ -189,7 +189,7 @@ impl Daemon {
         let book = synced.as_ref().map(|synced| Arc::clone(&synced.handle.book));
         scrub::spawn(followers.desired.subscribe(), report.subscribe(), book.clone(), (account, Arc::clone(&cuts)));
         let agreement =
-            agreement::spawn(followers.desired.subscribe(), services.clone(), rounds.clone(), book, account);
+            agreement::spawn(followers.desired.subscribe(), services.clone(), rounds.clone(), book.clone(), account);
         let (state_dir, aim) = (settings.state_dir.clone(), followers.rollout.subscribe());
         let rollout = rollout::spawn(state_dir, aim, report.subscribe(), ordered, reports, changed.clone());
         let (leaves, peers) = (doors.leaves.subscribe(), Arc::clone(&followers.trusted_peers));
@@ -204,6 +204,7 @@ impl Daemon {
             peers,
             account,
             cuts: Arc::clone(&cuts),
+            book,
         };
         let fenced = converge::spawn(inputs, pids.subscribe(), followers.nsaddr.clone());
         let alive = {

@@ -2,6 +2,7 @@
 //! `rocketmq_agent_domain::operations`.
 
 mod questions;
+mod repairs;
 mod runner;
 mod trial;
 pub mod undrain;
@@ -21,6 +22,7 @@ pub fn spawn(
     let (shown, seen) = watch::channel(Vec::new());
     if let Some(handle) = doors.sync.clone() {
         tokio::spawn(trial::watch(handle.clone(), doors.audit.clone()));
+        tokio::spawn(repairs::run(doors.orders.clone(), Arc::clone(&admission), report.clone()));
         tokio::spawn(runner::Runner::new(doors, handle, peers, admission, shown).run(report));
     }
     seen

@@ -26,7 +26,8 @@ pub(super) async fn answer(question: &Question, document: &Document, topology: &
         }
         Question::Missing(next) => Succession { next, topology, placement }.missing().await.unwrap_or_else(unknown),
         Question::Numbering(next) => match (Succession { next, topology, placement }) {
-            succession if succession.takes_queues().await => None,
+            // A placed heir takes its master's queues when it starts in its new role.
+            succession if !placement.is_elected(&next.0) && succession.has_plain_queues().await => None,
             succession => succession.misnumbered().await.unwrap_or_else(unknown),
         },
         Question::Downgrade(text) => {

@@ -7,7 +7,7 @@ use crate::{
     admission::Admission,
     converge::agreement,
     host::clock,
-    store::{branches, divergence, lost_tables, mark, rewind, scrub},
+    store::{branches, divergence, lost_tables, mark, queues, rewind, scrub},
     supervise::Supervisor,
 };
 use rocketmq_agent_domain::{
@@ -60,6 +60,12 @@ pub(super) fn tell(
     let permit = admission.permit(name).filter(|permit| permit.grounds != Grounds::Alone || !all.is_settled());
     report.warnings.extend(permit.and_then(|permit| permit.warning(clock::now())));
     report.warnings.extend(instance.launch.partners.iter().filter_map(|host| all.warning(host)));
+    if report.role == Role::Slave
+        && let Ok(Some((pid, warnings))) = queues::note(&instance.launch).read()
+        && report.pid == Some(pid)
+    {
+        report.warnings.extend(warnings);
+    }
     // A broker that takes over from this one would lack the lost tables too.
     let lost = lost_tables::cause(&instance.launch, clock::in_words);
     let differs = differ.iter().filter(|((member, _), _)| member == name).map(|(_, cause)| cause.clone());

@@ -10,6 +10,7 @@ use crate::host::clock;
 use anyhow::Context;
 use rocketmq_agent_domain::{
     admission::{
+        queues::are_plain,
         rewind::queues,
         unread::{Backlog, backlogs, before_heir},
     },
@@ -91,10 +92,10 @@ impl Succession<'_> {
         Ok(in_words(backlogs(&gone, &offsets)))
     }
 
-    /// Returns whether the heir takes its master's queues when it starts in its new role.
-    pub async fn takes_queues(self) -> bool {
-        let Some(heir) = self.placement.master(&self.next.0).and(self.member(&self.next.1).ok()) else { return false };
-        heir.config().await.is_ok_and(|config| config.get("storeType").is_none_or(|kind| !kind.contains("RocksDB")))
+    /// Returns whether the heir keeps its queues in a form that the agents repair.
+    pub async fn has_plain_queues(self) -> bool {
+        let Ok(heir) = self.member(&self.next.1) else { return false };
+        heir.config().await.is_ok_and(|config| are_plain(&config))
     }
 
     /// Counts, by topic, the queues that end elsewhere on the heir; `None` if there are none.

@@ -14,7 +14,10 @@ use rocketmq_agent_domain::admission::{
     rewind::{QueueForks, clamp},
 };
 use serde::{Deserialize, Serialize, de::DeserializeOwned};
-use std::{collections::BTreeMap, path::Path};
+use std::{
+    collections::{BTreeMap, BTreeSet},
+    path::Path,
+};
 
 const CONSUMED: &str = "config/consumerOffset.json";
 const DELAYED: &str = "config/delayOffset.json";
@@ -98,6 +101,24 @@ pub fn consumed(store: &Path, account: Option<Account>) -> Result<Offsets, FileE
 /// The file cannot be read or written. It is then unchanged.
 pub fn move_back(store: &Path, account: Option<Account>, forks: &QueueForks) -> Result<(), FileError> {
     as_broker(store, account, || change(&store.join(CONSUMED), |own: &mut Offsets| clamp(own, forks)))
+}
+
+/// Gives a stopped broker its master's consumer offsets in these topics. Its own belong to queues that it gives up.
+///
+/// # Errors
+/// The file cannot be read or written. It is then unchanged.
+pub fn replace(
+    store: &Path,
+    account: Option<Account>,
+    topics: &BTreeSet<&str>,
+    master: &Offsets,
+) -> Result<(), FileError> {
+    let is_meant = |entry: &str| entry.split_once('@').is_some_and(|(topic, _)| topics.contains(topic));
+    let edit = |own: &mut Offsets| {
+        own.retain(|entry, _| !is_meant(entry));
+        own.extend(master.clone().into_iter().filter(|(entry, _)| is_meant(entry)));
+    };
+    as_broker(store, account, || change(&store.join(CONSUMED), edit))
 }
 
 fn as_broker<T: Send>(

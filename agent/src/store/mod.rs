@@ -17,6 +17,7 @@ pub mod master_tables;
 pub mod notes;
 pub mod offsets;
 pub mod queue_reserve;
+pub mod queues;
 pub mod recovery;
 pub mod rewind;
 pub mod scrub;

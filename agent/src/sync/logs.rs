@@ -7,20 +7,23 @@
 //! | `GET /log/GROUP/hashes?from=…&to=…` | SHA-256 of each chunk, 32 bytes each |
 //! | `GET /log/GROUP/bytes?from=…&to=…` | the bytes |
 //! | `GET /log/GROUP/delivered` | [`Delivered`] |
+//! | `POST /log/GROUP/queues` | what the body asks about its queues |
 //! | `POST /log/GROUP/cut?at=…` | restarts the slave, which cuts off an incomplete message that begins there |
 //! | `POST /log/GROUP/rejoin` | restarts the slave, which is compared first |
 //! | `POST /log/GROUP/rewind?at=…` | moves the master's consumers back to a fork |
 //! | `POST /log/GROUP/suspect?at=…` | has the agent scrub the file with that offset |
 
+mod queues;
 mod remote;
 
+pub use queues::{QueueComparison, dispatched};
 pub use remote::{PairError, RemoteLog};
 
 use crate::{
     host::{accounts::Account, clock, web::Refusal},
     rocketmq::{
         acl,
-        remoting::{Broker, Client},
+        remoting::{Broker, Client, RuntimeInfo},
     },
     store::{
         branches,
@@ -195,11 +198,14 @@ impl Logs {
     }
 
     async fn end_of_broker(&self, member: &Instance) -> Option<u64> {
+        self.runtime_of(member).await?.commit_log_max_offset?.try_into().ok()
+    }
+
+    async fn runtime_of(&self, member: &Instance) -> Option<RuntimeInfo> {
         let client = Client::new(OWN_BROKER);
         acl::renew(&client, &self.desired.borrow());
         let broker = Broker::new(&client, member.address.to_string(), OWN_BROKER);
-        let end = broker.runtime_info().await.ok()?.commit_log_max_offset?;
-        u64::try_from(end).ok()
+        broker.runtime_info().await.ok()
     }
 
     pub(super) async fn hashes(&self, group: &str, from: &HostName, asked: Asked) -> Result<Bytes, Refusal> {

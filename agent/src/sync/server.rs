@@ -12,12 +12,14 @@
 //!
 //! A host that joins with a token asks TLS for another name than a member does, and reaches the paths of [`super::join`] only.
 
+mod logs;
+
 use super::{
     ANSWER, CONNECT, HEAD_START, Handle, LONG_POLL, LONGEST_MESSAGE,
     join::{self, Guest, Joins},
     keep_alive,
     ledger::LedgerError,
-    logs::{Asked, Cut, Logs},
+    logs::Logs,
     orders::TakesOrders,
     reports::OwnReport,
     trust::Invitation,
@@ -29,7 +31,7 @@ use crate::host::{
 use axum::{
     Json, Router,
     body::{Body, Bytes, to_bytes},
-    extract::{Path, Query, State, rejection::QueryRejection},
+    extract::{Query, State, rejection::QueryRejection},
     http::{HeaderMap, StatusCode, header},
     response::{IntoResponse, Response},
     routing::{get, post},
@@ -223,14 +225,6 @@ impl Peer {
     }
 }
 
-impl Peer {
-    /// Returns the commit logs and the host that asks about them.
-    fn logs(&self) -> Result<(&Logs, HostName), Refusal> {
-        let from = self.host(false)?;
-        self.shown.logs.as_ref().map(|logs| (logs, from)).ok_or_else(not_found)
-    }
-}
-
 fn router(peer: Peer) -> Router {
     Router::new()
         .route("/register", post(register))
@@ -239,14 +233,7 @@ fn router(peer: Peer) -> Router {
         .route("/report", get(report))
         .route("/order", post(order))
         .route("/support", post(support))
-        .route("/log/{group}", get(extent))
-        .route("/log/{group}/hashes", get(hashes))
-        .route("/log/{group}/bytes", get(bytes))
-        .route("/log/{group}/delivered", get(delivered))
-        .route("/log/{group}/cut", post(cut))
-        .route("/log/{group}/rejoin", post(rejoin))
-        .route("/log/{group}/rewind", post(rewind))
-        .route("/log/{group}/suspect", post(suspect))
+        .merge(logs::routes())
         .with_state(peer)
 }
 
@@ -343,56 +330,4 @@ async fn support(State(peer): State<Peer>, wanted: Bytes) -> Result<Response, Re
     let from = peer.host(false)?;
     let collect = peer.shown.support.as_ref().ok_or_else(not_found)?;
     Ok(collect(from, wanted).await)
-}
-
-async fn extent(State(peer): State<Peer>, Path(group): Path<String>) -> Result<Response, Refusal> {
-    let (logs, from) = peer.logs()?;
-    Ok(Json(logs.extent(&group, &from).await?).into_response())
-}
-
-async fn delivered(State(peer): State<Peer>, Path(group): Path<String>) -> Result<Response, Refusal> {
-    let (logs, from) = peer.logs()?;
-    Ok(Json(logs.delivered(&group, &from).await?).into_response())
-}
-
-async fn hashes(
-    State(peer): State<Peer>,
-    Path(group): Path<String>,
-    Query(asked): Query<Asked>,
-) -> Result<Bytes, Refusal> {
-    let (logs, from) = peer.logs()?;
-    logs.hashes(&group, &from, asked).await
-}
-
-async fn bytes(
-    State(peer): State<Peer>,
-    Path(group): Path<String>,
-    Query(asked): Query<Asked>,
-) -> Result<Bytes, Refusal> {
-    let (logs, from) = peer.logs()?;
-    logs.bytes(&group, &from, asked).await
-}
-
-async fn cut(
-    State(peer): State<Peer>,
-    Path(group): Path<String>,
-    Query(Cut { at }): Query<Cut>,
-) -> Result<(), Refusal> {
-    let (logs, from) = peer.logs()?;
-    logs.cut(&group, &from, at).await
-}
-
-async fn rejoin(State(peer): State<Peer>, Path(group): Path<String>) -> Result<(), Refusal> {
-    let (logs, from) = peer.logs()?;
-    logs.rejoin(&group, &from)
-}
-
-async fn suspect(State(peer): State<Peer>, Path(group): Path<String>, Query(place): Query<Cut>) -> Result<(), Refusal> {
-    let (logs, from) = peer.logs()?;
-    logs.suspect(&group, &from, place.at)
-}
-
-async fn rewind(State(peer): State<Peer>, Path(group): Path<String>, Query(fork): Query<Cut>) -> Result<(), Refusal> {
-    let (logs, from) = peer.logs()?;
-    logs.rewind(&group, &from, fork.at)
 }

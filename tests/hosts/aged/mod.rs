@@ -39,7 +39,7 @@ pub fn suites() -> Vec<Suite<Lab>> {
     vec![
         suite!(
             "aged",
-            readme("5.5.0"),
+            readme("5.5.0").with_timers(),
             queues::a_switchover_keeps_the_messages_of_a_topic_that_was_made_again,
             queues::a_quiet_queue_keeps_its_end_in_a_resync_and_two_switchovers,
             queues::no_switchover_leaves_unread_messages_behind,

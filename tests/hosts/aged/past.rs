@@ -40,7 +40,11 @@ pub fn mqadmin(lab: &Lab, words: &str) -> String {
     vm::text(&output.unwrap())
 }
 
+/// Deletes a topic on the masters. Without a timer wheel `mqadmin` fails half way, so its request is sent directly.
 pub fn delete(lab: &Lab, topic: &str) {
+    if !lab.has_timers() {
+        return lab.wait(master(lab, GROUP).delete_queues(topic)).unwrap();
+    }
     let said = mqadmin(lab, &format!("deleteTopic -c DefaultCluster -t {topic}"));
     assert!(said.contains("success"), "{said}");
 }

@@ -163,6 +163,16 @@ findings! {
         "to keep the master's messages, run `rocketmq-agent resync {instance}` on the slave's host; the slave's old store is kept in a folder"
         => "它的 commit log 与主机 {host} 上的从偏移 {offset} 起不同：主节点的到 {master}‹（存储于 {master_time}）›，从节点的到 {slave}‹（存储于 {slave_time}）›",
         "以主节点的内容继续：在从节点的主机上运行 `rocketmq-agent resync {instance}`，从节点的存储会保留在一个目录里";
+    QUEUES_DIFFER: "queues-differ",
+        "its queues of {topics}‹ and {more} more topics› give other messages than its master's",
+        "wait: the agent restarts this member to repair them, as soon as the cluster can spare it"
+        => "它的 {topics}‹ 以及另外 {more} 个主题› 的队列给出的消息与主节点的不同",
+        "请等待：集群承受得了时，agent 会重启这个成员来修复它们";
+    QUEUES_IN_DOUBT: "queues-in-doubt",
+        "its queues of {topics}‹ and {more} more topics› have messages that its master's queues lack, and no deletion is certain",
+        "to deliver them, run `rocketmq-agent group switchover {instance}`. To drop them, run `rocketmq-agent resync {instance}`"
+        => "它的 {topics}‹ 以及另外 {more} 个主题› 的队列里有主节点的队列所没有的消息，而且不能确定主题被删除过",
+        "要投递这些消息，运行 `rocketmq-agent group switchover {instance}`。要丢弃它们，运行 `rocketmq-agent resync {instance}`";
     OTHER_FILE_SIZE: "other-file-size",
         "its commit log has files of {own}, but the one on host {host} has files of {other}: RocketMQ cannot replicate between them",
         "set mappedFileSizeCommitLog to the same value for both"

@@ -83,7 +83,15 @@ fn has_everything(next @ (group, host): &Move, facts: &Facts<'_>, memory: &mut M
     if let Some(cause) = missing.map(|found| cause(finding::HEIR_LACKS, &found)) {
         return Err(if lasts { Pause::Failure(in_words(&cause)) } else { cause.into() });
     }
-    let differs = memory.recall(Question::Numbering(next.clone()), facts.now)?;
+    // An elected heir does not restart, so its queues must agree before the election.
+    let heir = facts.report.instance(group.as_str(), host).filter(|_| facts.document.placement().is_elected(group));
+    let warning = |finding: Finding| heir?.warnings.iter().find(|it| finding.is(it))?.values.get("topics");
+    let differs = match (warning(admission::finding::QUEUES_DIFFER), warning(admission::finding::QUEUES_IN_DOUBT)) {
+        (Some(topics), _) => Some(topics.clone().into()),
+        // This move is the cure.
+        (None, Some(_)) => None,
+        (None, None) => memory.recall(Question::Numbering(next.clone()), facts.now)?,
+    };
     differs.map_or(Ok(()), |found| Err(cause(finding::HEIR_DIFFERS, &found).into()))
 }
 

@@ -18,7 +18,9 @@ impl Protocol {
     pub const INTENTS: Self = Self(4);
     /// Conversions, and timelines and drains in the mode `controller`.
     pub const CONVERSIONS: Self = Self(5);
-    pub const OWN: Self = Self::CONVERSIONS;
+    /// The comparison and repair of queues.
+    pub const QUEUES: Self = Self(6);
+    pub const OWN: Self = Self::QUEUES;
 
     /// Returns the protocol of an agent that names none, from whether it reads timelines, fences, and names its boot.
     pub fn of_signs(signs: [bool; 3]) -> Self {

@@ -3,7 +3,7 @@
 use super::life_signs::{self, Suspect};
 use crate::{
     cli::{
-        apply::agents,
+        apply::{agents, all_speak},
         language::say,
         operation::{Committed, Planned},
     },
@@ -17,7 +17,7 @@ use anyhow::{bail, ensure};
 use rocketmq_agent_domain::{
     language::Text,
     operations::preview::{Answers, Count, Facts, Halt, LifeSigns, Plan, Request, preview},
-    register::document::intent::Move,
+    register::{document::intent::Move, protocol::Protocol},
 };
 use std::{
     io,
@@ -102,6 +102,11 @@ impl Committed {
     async fn count(&self, count: Count, succession: Succession<'_>) -> anyhow::Result<Option<Text>> {
         match count {
             Count::Missing => succession.missing().await,
+            Count::Numbering
+                if all_speak(&self.hosts, Protocol::QUEUES).is_ok() && succession.has_plain_queues().await =>
+            {
+                Ok(None)
+            }
             Count::Numbering => succession.misnumbered().await,
             Count::Skipped => succession.skipped().await,
         }

@@ -57,6 +57,7 @@ fn task(goal: &Goal, turns: &watch::Sender<Turns>, pid: u32) -> Task {
         peers: Peers::new(goal.desired.host.clone(), Vec::new()).into(),
         account: None,
         cuts: Default::default(),
+        book: None,
     };
     let name = goal.desired.instances[0].launch.instance.clone();
     Task::new(Jvm { name, pid, inputs, client: Client::new(TIMEOUT) }, watch::Sender::default())

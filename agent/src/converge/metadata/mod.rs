@@ -8,7 +8,11 @@ pub(super) mod offsets;
 
 use super::Jvm;
 use crate::rocketmq::remoting::Broker;
-use rocketmq_agent_domain::{desired::ExpectedBroker, placement::MASTER_ID, vocabulary::Fact};
+use rocketmq_agent_domain::{
+    desired::{ExpectedBroker, Partner},
+    placement::MASTER_ID,
+    vocabulary::Fact,
+};
 use std::time::Duration;
 
 const TIMEOUT: Duration = Duration::from_secs(5);
@@ -24,9 +28,12 @@ pub(super) async fn run(mut jvm: Jvm) {
 }
 
 /// Returns the other member that a NameServer lists as the master.
-fn master(jvm: &Jvm, expected: &ExpectedBroker) -> Option<Broker> {
+pub(super) fn master_of<'e>(jvm: &Jvm, expected: &'e ExpectedBroker) -> Option<&'e Partner> {
     let facts = jvm.facts()?;
     let listed = facts.registered.values().filter_map(Fact::known).find_map(|all| all.get(&MASTER_ID))?;
-    let master = expected.others().into_iter().find(|it| it.client_address.to_string() == *listed)?;
-    Some(Broker::new(&jvm.client, master.address.to_string(), TIMEOUT))
+    expected.others().into_iter().find(|it| it.client_address.to_string() == *listed)
+}
+
+fn master(jvm: &Jvm, expected: &ExpectedBroker) -> Option<Broker> {
+    Some(Broker::new(&jvm.client, master_of(jvm, expected)?.address.to_string(), TIMEOUT))
 }

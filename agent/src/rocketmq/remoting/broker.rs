@@ -157,9 +157,14 @@ impl Broker {
     /// # Errors
     /// See [`Client::call`].
     pub async fn delete_topic(&self, topic: DrillTopic) -> Result<(), RemotingError> {
+        self.delete_queues(&topic.to_string()).await
+    }
+
+    /// Does the same for any topic. Only a deletion on its master justifies that.
+    pub async fn delete_queues(&self, topic: &str) -> Result<(), RemotingError> {
         match self.endpoint.call(Request::new(RequestCode::DeleteTopicInBroker).field("topic", topic)).await {
             // Without a timer wheel, the broker throws after it has deleted the topic (`deleteTopicInBroker`, 5.3.3-5.5.1).
-            Err(error) if self.topics().await?.contains_key(&topic.to_string()) => Err(error),
+            Err(error) if self.topics().await?.contains_key(topic) => Err(error),
             _ => Ok(()),
         }
     }

@@ -67,6 +67,10 @@ impl RemoteLog {
         self.link.lock().await.ask(method, &path, Bytes::new(), PATIENCE).await
     }
 
+    pub(super) async fn post(&self, what: &str, body: Vec<u8>) -> Result<Bytes, LinkError> {
+        self.link.lock().await.ask(Method::POST, &format!("/log/{}{what}", self.group), body.into(), PATIENCE).await
+    }
+
     /// Returns the range of the log.
     ///
     /// # Errors

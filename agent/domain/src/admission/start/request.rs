@@ -105,6 +105,8 @@ pub enum Repair {
     CutSlave(HostName, u64),
     /// Ends the log at a fork, and moves the stored consumer offsets back to it.
     Truncate(u64, QueueForks),
+    /// Makes the queues agree with those of the master on this host. The log ends at this offset.
+    Queues(HostName, u64),
     /// Takes over how far the stopped master on this host had delivered.
     Deliveries(HostName),
     Epochs(Vec<Epoch>),

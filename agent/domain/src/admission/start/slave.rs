@@ -80,6 +80,11 @@ impl Attempt<'_> {
             own = self.log()?;
         }
         let grounds = self.check_prefix(peer, &own, other)?;
+        // The comparison of running members finds what this leaves.
+        match self.perform(Repair::Queues(peer.host.clone(), own.end)) {
+            Ok(_) | Err(Halt::Failure(_)) => {}
+            Err(halt) => return Err(halt),
+        }
         Ok(folder.map_or(grounds, |folder| Grounds::Resynced { folder }))
     }
 

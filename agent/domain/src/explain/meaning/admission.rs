@@ -36,6 +36,14 @@ meanings! {
         "The commit logs of two members cannot be compared." => "无法比较两个成员的 commit log。",
         "A member does not start before they are." => "在比较之前，成员不会启动。",
         "Read the reason: usually a file or disk cannot be read or written. The agent tries again every second." => "查看原因：多半是文件或磁盘不能读写。agent 每秒再试一次。";
+    "queues-differ":
+        "The same queue offset gives different messages on a slave and its master, for example after a topic was deleted and made again." => "同一个队列位点在从节点和主节点上给出不同的消息，例如在主题被删除又重建之后。",
+        "If the master were lost now, consumers of these topics could miss messages." => "如果主节点现在丢失，这些主题的消费者可能漏掉消息。",
+        "Wait: the agent restarts the slave in a turn of the roll-out, and repairs its queues. With queues in RocksDB, move the slave's store aside by hand." => "请等待：agent 会通过滚动重启从节点，并修复它的队列。如果队列在 RocksDB 中，请手动把从节点的存储移到一边。";
+    "queues-in-doubt":
+        "A slave's queues have messages that its master's queues lack. The master may have lost files of its queues." => "从节点的队列里有主节点的队列所没有的消息。主节点可能丢失了队列文件。",
+        "Consumers cannot read these messages. The agent keeps the queues of both members." => "消费者读不到这些消息。agent 会保留两个成员的队列。",
+        "Run `rocketmq-agent group switchover GROUP` to deliver them. If you deleted the topics, run `rocketmq-agent resync GROUP` on the slave's host." => "运行 `rocketmq-agent group switchover GROUP` 来投递它们。如果你删除过这些主题，请在从节点的主机上运行 `rocketmq-agent resync GROUP`。";
     "other-file-size":
         "The commit logs of two members have files of different lengths." => "两个成员的 commit log 的文件长度不同。",
         "RocketMQ copies bytes, including the ends of files, so it cannot replicate between them." => "RocketMQ 按字节复制，包括文件末尾：它们之间无法复制。",

@@ -2,6 +2,7 @@
 
 use super::{Count, Draft, Halt, all_speak};
 use crate::{
+    admission::finding::QUEUES_DIFFER,
     health::report::{InstanceReport, in_words},
     language::Text,
     operations::{finding, step::elected_master, waiver::Waived},
@@ -131,6 +132,13 @@ impl Draft<'_> {
             self.say(text!(
                 "{group}: {host} last had all messages at {at}",
                 "{group}：{host} 最后一次拥有全部消息是在 {at}"
+            ));
+        }
+        if let Some(cause) = slave.warnings.iter().find(|it| QUEUES_DIFFER.is(it)) {
+            self.say(text!(
+                "warning: {group} on {host}: {}. Consumers can miss messages until the old master returns",
+                "警告：{host} 上的 {group}：{}。在旧的主节点回来之前，消费者可能漏掉消息",
+                cause.what
             ));
         }
         if slave.answers

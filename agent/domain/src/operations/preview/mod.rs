@@ -60,7 +60,7 @@ pub struct Facts<'f> {
 pub enum Count {
     /// The unread messages that only the master has.
     Missing,
-    /// The queues that the heir would number otherwise.
+    /// The queues that the heir would number otherwise, and that no agent repairs.
     Numbering,
     /// The messages between consumers and the heir's first one.
     Skipped,

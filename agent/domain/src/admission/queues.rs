@@ -1,0 +1,231 @@
+//! Compares the consume queues of two members whose commit logs agree. In: where each queue begins and ends within one
+//! part of the log. Out: which queues differ, and what makes them agree. Pure.
+//!
+//! Each member builds its queues by itself, and appends a message whatever its queue offset says (`ConsumeQueue`,
+//! 4.5-5.5.0). See `docs/decisions/0088-queues.md`.
+
+use super::{finding, offsets::Offsets, rewind::queues};
+use crate::vocabulary::Cause;
+use serde::{Deserialize, Serialize};
+use std::{
+    collections::{BTreeMap, BTreeSet},
+    ops::Range,
+};
+
+/// The bytes of an entry: the message's offset in the log (8), its length (4), and the hash of its tag (8).
+pub const ENTRY: usize = 20;
+/// The entry that stands for each message before a queue's first one (`ConsumeQueue.fillPreBlank`).
+pub const FILLER: [u8; ENTRY] = [0, 0, 0, 0, 0, 0, 0, 0, 0x7f, 0xff, 0xff, 0xff, 0, 0, 0, 0, 0, 0, 0, 0];
+/// So many topics that vanish at once, if they are most of all, look like lost files.
+const MANY: usize = 3;
+/// The most topics that a finding names.
+const NAMED: usize = 5;
+
+/// Returns whether a broker with these keys has its queues in files of such entries, which mean the same on every member.
+pub fn are_plain(config: &BTreeMap<String, String>) -> bool {
+    let has = |key: &str, value: &str| config.get(key).is_some_and(|it| it.contains(value));
+    !has("storeType", "RocksDB") && !has("rocksdbCQDoubleWriteEnable", "true") && !has("enableConsumeQueueExt", "true")
+}
+
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub enum Entry {
+    /// The place of a message in the log.
+    Message(Range<u64>),
+    /// The queue does not say which message had this offset.
+    Filler,
+    /// The queue ends before this offset.
+    Blank,
+}
+
+impl Entry {
+    pub fn read(bytes: &[u8; ENTRY]) -> Self {
+        let number = |part: Range<usize>| bytes[part].iter().fold(0, |sum, byte| sum << 8 | u64::from(*byte));
+        match (number(0..8), number(8..12)) {
+            (_, 0) => Self::Blank,
+            _ if *bytes == FILLER => Self::Filler,
+            (at, length) => Self::Message(at..at.saturating_add(length)),
+        }
+    }
+
+    pub fn message(self) -> Option<Range<u64>> {
+        if let Self::Message(place) = self { Some(place) } else { None }
+    }
+}
+
+/// One queue within a part of the log. The default is a queue without a file.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Span {
+    /// The queue offsets of its messages there.
+    pub offsets: Range<u64>,
+    /// Where the first and the last of them lie in the log.
+    pub places: Option<(u64, u64)>,
+    /// It has entries behind that part.
+    pub continues: bool,
+    /// It does not say which message came before the first one.
+    pub lacks_head: bool,
+}
+
+/// Topic → queueId → its span.
+pub type Survey = BTreeMap<String, BTreeMap<u32, Span>>;
+
+/// How a member's queue differs from its master's.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum Kind {
+    /// It lacks only the last entries. A recovery adds those of the last minutes.
+    Behind,
+    /// The master has no queue of this topic any more.
+    Deleted,
+    /// An offset gives another message, or the next message would get another offset.
+    Misnumbered,
+    /// The master's queue may be the one that has lost entries, so both are kept.
+    InDoubt,
+}
+
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct Difference {
+    pub topic: String,
+    pub queue: u32,
+    pub kind: Kind,
+    pub own: Span,
+    pub master: Span,
+}
+
+impl Difference {
+    /// Returns whether the master's queue would drop all messages of the member's.
+    fn drops_messages(&self) -> bool {
+        self.master == Span::default() && self.own.places.is_some()
+    }
+
+    /// Returns whether a stopped member takes its master's queue. `may_lag`: its broker still builds the last entries.
+    pub fn needs_repair(&self, may_lag: bool) -> bool {
+        self.kind != Kind::InDoubt && !(self.kind == Kind::Behind && may_lag)
+    }
+}
+
+fn kind(own: &Span, master: &Span) -> Option<Kind> {
+    let [(own_first, own_last), (first, last)] = [own, master].map(|it| it.places.unzip());
+    let (ours, theirs, is_missing) = (&own.offsets, &master.offsets, *own == Span::default());
+    match () {
+        () if (ours, own.places) == (theirs, master.places) => None,
+        // RocketMQ begins a missing queue at the offset of its next message.
+        () if is_missing && theirs.is_empty() && master.continues => None,
+        () if master.lacks_head
+            && ours.end == theirs.end
+            && ours.start < theirs.start
+            && last.or(own_last) == own_last =>
+        {
+            Some(Kind::InDoubt)
+        }
+        () if !is_missing && ours.start == theirs.start && own_first.or(first) == first && own_last < last => {
+            Some(Kind::Behind)
+        }
+        () => Some(Kind::Misnumbered),
+    }
+}
+
+/// Returns the queues that differ in two surveys of the same topics and the same part of the log.
+pub fn differences(own: &Survey, master: &Survey) -> Vec<Difference> {
+    let all = own.iter().chain(master).flat_map(|(topic, queues)| queues.keys().map(move |queue| (topic, *queue)));
+    let differs = |(topic, queue): (&String, u32)| {
+        let is_deleted = master.get(topic).is_none_or(|all| all.values().all(|it| *it == Span::default()));
+        let [own, master] =
+            [own, master].map(|it| it.get(topic).and_then(|it| it.get(&queue)).cloned().unwrap_or_default());
+        let kind = kind(&own, &master).map(|kind| if is_deleted { Kind::Deleted } else { kind })?;
+        Some(Difference { topic: topic.clone(), queue, kind, own, master })
+    };
+    all.collect::<BTreeSet<_>>().into_iter().filter_map(differs).collect()
+}
+
+/// What a master says of its topics.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Tables {
+    pub topics: BTreeSet<String>,
+    pub offsets: Offsets,
+}
+
+/// Doubts the deletions that look like lost files: the master still has the topic, and has offsets in its queue or has
+/// lost most of the member's `topics` at once. A deletion takes the offsets too (`deleteTopicInBroker`, 5.x).
+pub fn doubt(all: &mut [Difference], master: &Tables, topics: usize) {
+    let is_suspect = |it: &Difference| it.drops_messages() && master.topics.contains(&it.topic);
+    let suspects = all.iter().filter(|it| is_suspect(it)).map(|it| &it.topic).collect::<BTreeSet<_>>().len();
+    let read: BTreeSet<_> =
+        queues(&master.offsets).filter(|it| it.3 > 0).map(|(topic, _, queue, _)| (topic, queue)).collect();
+    for it in all.iter_mut().filter(|it| is_suspect(it)) {
+        if suspects >= MANY && 2 * suspects > topics || read.contains(&(&it.topic, it.queue)) {
+            it.kind = Kind::InDoubt;
+        }
+    }
+}
+
+/// Returns whether a message that only the member's queue has was deleted with its topic. `origin` is the entry at offset
+/// 0 of the master's queue. Any other such message is hidden by that queue, and must be delivered again.
+pub fn is_deleted(message: &Range<u64>, origin: &Entry) -> bool {
+    match origin {
+        Entry::Message(first) => message.start < first.start,
+        Entry::Blank => true,
+        Entry::Filler => false,
+    }
+}
+
+/// Returns the warnings of a member of this group.
+pub fn warnings(all: &[Difference], group: &str) -> Vec<Cause> {
+    let warning = |(finding, is_in_doubt): (crate::messages::Finding, bool)| {
+        let topics = all.iter().filter(|it| (it.kind == Kind::InDoubt) == is_in_doubt).map(|it| it.topic.as_str());
+        let topics = Vec::from_iter(topics.collect::<BTreeSet<_>>());
+        let (named, more) = topics.split_at(topics.len().min(NAMED));
+        let (named, more) = (named.join(", "), Some(more.len()).filter(|more| *more > 0));
+        let values =
+            [("topics", Some(&named as _)), ("more", more.as_ref().map(|it| it as _)), ("instance", Some(&group as _))];
+        (!topics.is_empty()).then(|| finding.with_known(&values))
+    };
+    [(finding::QUEUES_DIFFER, false), (finding::QUEUES_IN_DOUBT, true)].into_iter().filter_map(warning).collect()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn span(offsets: Range<u64>, places: Option<(u64, u64)>) -> Span {
+        Span { offsets, places, ..Span::default() }
+    }
+
+    #[test]
+    fn equal_ends_do_not_prove_equal_queues() {
+        assert_eq!(kind(&span(0..150, Some((0, 900))), &span(0..150, Some((400, 900)))), Some(Kind::Misnumbered));
+        assert_eq!(kind(&span(0..19, Some((0, 900))), &span(0..20, Some((0, 900)))), Some(Kind::Misnumbered), "a gap");
+        assert_eq!(kind(&span(0..19, Some((0, 800))), &span(0..20, Some((0, 900)))), Some(Kind::Behind));
+    }
+
+    #[test]
+    fn a_new_copy_needs_the_end_of_a_queue_that_gets_no_message() {
+        let (quiet, none) = (span(100..100, None), Span::default());
+        assert_eq!(
+            [kind(&none, &quiet), kind(&none, &Span { continues: true, ..quiet })],
+            [Some(Kind::Misnumbered), None]
+        );
+    }
+
+    #[test]
+    fn a_member_keeps_the_first_entries_that_its_master_lacks() {
+        let master = Span { lacks_head: true, ..span(50..90, Some((500, 900))) };
+        assert_eq!(kind(&span(0..90, Some((0, 900))), &master), Some(Kind::InDoubt));
+    }
+
+    #[test]
+    fn lost_queue_files_are_no_deletion() {
+        let judged = |topics: &[&str], is_listed: bool, offset| {
+            let own: Survey =
+                topics.iter().map(|it| (it.to_string(), [(0, span(0..9, Some((0, 80))))].into())).collect();
+            let (mut all, offsets) =
+                (differences(&own, &Survey::new()), [("A@g".to_owned(), [(0, offset)].into())].into());
+            doubt(
+                &mut all,
+                &Tables { topics: own.keys().filter(|_| is_listed).cloned().collect(), offsets },
+                own.len(),
+            );
+            all[0].kind
+        };
+        assert_eq!([judged(&["A"], true, 0), judged(&["A", "B", "C"], false, 5)], [Kind::Deleted; 2]);
+        assert_eq!([judged(&["A"], true, 5), judged(&["A", "B", "C"], true, 0)], [Kind::InDoubt; 2]);
+    }
+}

@@ -1,0 +1,63 @@
+//! Restarts a slave whose queues differ from its master's, so that its admission repairs them. The restart is a turn of
+//! the roll-out. The order never waits at the gate, because it would keep a person's order out.
+
+use crate::{
+    admission::Admission,
+    rollout::{ByHand, Order, Progress, Wanted},
+};
+use rocketmq_agent_domain::{admission::finding::QUEUES_DIFFER, health::report::HostReport, vocabulary::InstanceName};
+use std::{
+    collections::BTreeMap,
+    sync::Arc,
+    time::{Duration, Instant},
+};
+use tokio::{
+    sync::{mpsc, watch},
+    time::sleep,
+};
+use tracing::{info, warn};
+
+/// The pause after the gate has refused.
+const PAUSE: Duration = Duration::from_secs(15);
+/// The pause before the same difference causes another restart.
+const AGAIN: Duration = Duration::from_secs(3600);
+
+pub(super) async fn run(
+    orders: mpsc::Sender<Order>,
+    admission: Arc<Admission>,
+    mut reports: watch::Receiver<Option<Arc<HostReport>>>,
+) {
+    let mut restarts = BTreeMap::<InstanceName, (String, Instant)>::new();
+    while reports.changed().await.is_ok() {
+        let Some(report) = reports.borrow_and_update().clone() else { continue };
+        let due = report.instances.iter().find_map(|it| {
+            let topics = it.warnings.iter().find(|it| QUEUES_DIFFER.is(it))?.values.get("topics")?.to_string();
+            let is_new = restarts.get(&it.instance).is_none_or(|(last, at)| *last != topics || at.elapsed() >= AGAIN);
+            is_new.then_some((&it.instance, topics))
+        });
+        let Some((name, topics)) = due else { continue };
+        match admission.revoke(name) {
+            Ok(()) if restart(&orders, name).await => {
+                info!(instance = %name, "{name} was restarted to repair its queues of {topics}");
+                restarts.insert(name.clone(), (topics, Instant::now()));
+            }
+            Ok(()) => {}
+            Err(error) => warn!(instance = %name, "{name}: {:#}", anyhow::Error::from(error)),
+        }
+        sleep(PAUSE).await;
+    }
+}
+
+/// Returns whether the roll-out has restarted an instance.
+async fn restart(orders: &mpsc::Sender<Order>, name: &InstanceName) -> bool {
+    let wanted = Wanted { instance: name.clone(), verb: ByHand::Restart, now: false, wait: false, to: None };
+    let (progress, mut told) = mpsc::unbounded_channel();
+    // The roll-out ends only with the agent.
+    let _ = orders.send(Order { wanted, progress }).await;
+    while let Some(progress) = told.recv().await {
+        if matches!(progress, Progress::Done(_)) {
+            return true;
+        }
+    }
+    false
+}

@@ -1,0 +1,83 @@
+//! Tests surveys and replacements on queues whose messages have 100 bytes each.
+
+use super::*;
+use proptest::prelude::*;
+use rocketmq_agent_domain::{
+    admission::queues::{Difference, Kind, differences},
+    vocabulary::Timestamp,
+};
+use std::fs;
+use tempfile::{TempDir, tempdir};
+
+const ALL: Range<u64> = 0..100_000;
+
+/// Returns a store whose queue begins at the offset `first`, with the messages of these numbers.
+fn store(first: u64, numbers: &[u64]) -> TempDir {
+    let (store, master) =
+        (tempdir().unwrap(), Span { offsets: first..first + numbers.len() as u64, ..Span::default() });
+    let difference =
+        Difference { topic: "T".to_owned(), queue: 0, kind: Kind::Misnumbered, own: Span::default(), master };
+    let work = Replacement { store: store.path().to_owned(), difference, file_size: 7 * UNIT };
+    let entry = |number: &u64| [&(number * 100).to_be_bytes()[..], &100_u32.to_be_bytes(), &[0; 8]].concat();
+    work.append(first, &numbers.iter().flat_map(entry).collect::<Vec<u8>>()).unwrap();
+    work.finish(Timestamp(0)).unwrap();
+    store
+}
+
+fn surveyed(store: &TempDir, window: &Range<u64>) -> Survey {
+    survey(store.path(), &topics(store.path()).unwrap(), window).unwrap()
+}
+
+fn message(number: u64) -> Vec<u8> {
+    let (mut bytes, body) = (vec![0; 100], [0; 8]);
+    bytes[..8].copy_from_slice(&[0, 0, 0, 100, 0xda, 0xa3, 0x20, 0xa7]);
+    bytes[8..12].copy_from_slice(&(crc32fast::hash(&body) & 0x7fff_ffff).to_be_bytes());
+    bytes[28..36].copy_from_slice(&(number * 100).to_be_bytes());
+    (bytes[87], bytes[96], bytes[97]) = (8, 1, b'T');
+    bytes
+}
+
+/// Repairs a member's queue. Returns the numbers of the messages that its master hides.
+fn repaired(own: &TempDir, master: &TempDir) -> Vec<u64> {
+    let log = tempdir().unwrap();
+    fs::write(log.path().join("0".repeat(20)), (0..20).flat_map(message).collect::<Vec<u8>>()).unwrap();
+    let difference = differences(&surveyed(own, &ALL), &surveyed(master, &ALL)).remove(0);
+    let (first, entries) =
+        Queue::open(master.path(), "T", 0).unwrap().entries(0..difference.master.offsets.end, 99).unwrap();
+    let work = Replacement { store: own.path().to_owned(), difference, file_size: 5 * UNIT };
+    work.begin().and_then(|()| work.append(first, &entries)).unwrap();
+    let hidden = work.hidden(&Files::open(log.path()).unwrap()).unwrap();
+    work.finish(Timestamp(1)).unwrap();
+    assert_eq!(differences(&surveyed(own, &ALL), &surveyed(master, &ALL)), []);
+    assert!(own.path().join("set-aside-queues/1/T/0").is_dir());
+    hidden.ranges.into_iter().flat_map(|it| it.start / 100..it.end / 100).collect()
+}
+
+#[test]
+fn the_log_says_which_messages_were_deleted_and_which_the_master_hides() {
+    // The topic was deleted after message 7.
+    let (stale, fresh) = (|| store(0, &[0, 1, 2, 3, 4, 5, 6, 7, 8]), || store(0, &[8, 9, 10]));
+    assert_eq!(repaired(&stale(), &fresh()), [0; 0]);
+    assert_eq!(repaired(&stale(), &store(0, &[])), [0; 0]);
+    assert_eq!(repaired(&fresh(), &stale()), [9, 10]);
+    assert_eq!(repaired(&fresh(), &store(100, &[8])), [9, 10]);
+}
+
+#[test]
+fn a_topic_cannot_name_a_folder_outside_the_queues() {
+    assert!(
+        ["..", "../config", "/etc", "", "a/"].iter().all(|topic| Queue::open(Path::new("/store"), topic, 0).is_err())
+    );
+}
+
+proptest! {
+    #![proptest_config(ProptestConfig::with_cases(24))]
+
+    #[test]
+    fn a_span_has_the_messages_of_its_window(first in 0_u64..30, count in 1_u64..250, from in 0_u64..500, length in 0_u64..500) {
+        let numbers: Vec<u64> = (0..count).map(|it| 2 * it).collect();
+        let before = |place| first + numbers.iter().filter(|it| **it < place).count() as u64;
+        let found = surveyed(&store(first, &numbers), &(from * 100..(from + length) * 100));
+        prop_assert_eq!(&found["T"][&0].offsets, &(before(from)..before(from + length)));
+    }
+}
