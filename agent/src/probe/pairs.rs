@@ -8,7 +8,10 @@ use crate::rocketmq::remoting::{Broker, Client, HaStatus};
 use futures_util::future::join_all;
 use rocketmq_agent_domain::{
     desired::{ExpectedBroker, Instance},
-    health::facts::{HaConnection, PairFacts, PartnerFacts, Runtime},
+    health::{
+        facts::{HaConnection, PairFacts, PartnerFacts, Runtime},
+        in_sync::Lag,
+    },
     vocabulary::Fact,
 };
 
@@ -20,7 +23,7 @@ type Answer = (Fact<PartnerFacts>, Option<String>);
 /// Asks a broker and those that it replicates with for their offsets, slaves first. What a master receives in between
 /// then counts as lag, and a lag is never negative.
 pub(super) async fn ask(client: &Client, broker: &Broker, expected: &ExpectedBroker) -> (Own, Vec<Answer>) {
-    let partners = async {
+    let partners = || async {
         join_all(expected.partners.iter().map(|partner| async {
             let answer = Broker::new(client, partner.address.to_string(), TIMEOUT).log_ends().await;
             let refused = unauthorized(&answer);
@@ -36,10 +39,22 @@ pub(super) async fn ask(client: &Client, broker: &Broker, expected: &ExpectedBro
     };
     if expected.master().is_some() {
         let own = of_broker.await;
-        (own, partners.await)
+        (own, partners().await)
     } else {
-        let partners = partners.await;
-        (of_broker.await, partners)
+        let (mut answers, own) = (partners().await, of_broker.await);
+        let end = own.0.known().map_or(0, |it| it.max_offset);
+        let lags =
+            |(slave, _): &Answer| slave.known().is_some_and(|it| !Lag::between(end, it.max_offset).has_caught_up());
+        // A busy master stores megabytes between two answers, which a slave in sync has by now.
+        if answers.iter().any(lags) {
+            let later = partners().await;
+            for (answer, (later, _)) in answers.iter_mut().zip(later).filter(|(answer, _)| lags(answer)) {
+                if let Fact::Known(later) = later {
+                    answer.0 = Fact::Known(PartnerFacts { max_offset: later.max_offset.min(end), ..later });
+                }
+            }
+        }
+        (own, answers)
     }
 }
 

@@ -26,7 +26,7 @@ pub enum Away {
     Restarts,
     /// Its agent or the slave itself answers: it is coming back.
     ComesBack,
-    /// Neither its agent nor the slave answers.
+    /// Neither its agent nor the slave answers, or it is too far behind to acknowledge.
     Gone,
 }
 
@@ -50,7 +50,7 @@ impl Away {
 pub enum Slave {
     /// It is connected and registered, and lags by this much.
     Replicates(Lag),
-    /// No slave is connected to the master's HA port, according to the kernel of the master's host.
+    /// It is far behind, or it is not connected according to the kernel of the master's host.
     Away(Away),
     /// Its host is drained, so it will go soon whatever it does now.
     Leaves,
@@ -74,10 +74,8 @@ pub fn may_be_cut_off(
 pub fn slave_of(facts: &BrokerFacts, pair: &PairFacts, instance: &InstanceName, host: Option<&HostReport>) -> Slave {
     let Fact::Known(runtime) = &facts.runtime else { return Slave::Unknown };
     match (&pair.ha_connection, &pair.partner) {
-        // A slave whose next message has expired never catches up, however small its lag is.
-        (Fact::Known(HaConnection::Standing), Fact::Known(partner))
-            if is_registered(facts) && runtime.min_offset.is_none_or(|start| start <= partner.max_offset) =>
-        {
+        _ if is_far_behind(facts, pair) => Slave::Away(Away::Gone),
+        (Fact::Known(HaConnection::Standing), Fact::Known(partner)) if is_registered(facts) => {
             Slave::Replicates(Lag::between(runtime.max_offset, partner.max_offset))
         }
         (Fact::Known(HaConnection::Missing), partner) => {
@@ -92,6 +90,20 @@ pub fn slave_of(facts: &BrokerFacts, pair: &PairFacts, instance: &InstanceName, 
         }
         _ => Slave::Unknown,
     }
+}
+
+/// A send waits so long for a slave (`slaveTimeout`).
+const SEND_WAITS: Duration = Duration::from_secs(3);
+/// A slave that needs so long for a few messages acknowledges none in time.
+const STALLED: Duration = Duration::from_secs(30);
+
+/// Returns whether a connected slave is so far behind that every send would wait for it in vain.
+pub fn is_far_behind(facts: &BrokerFacts, pair: &PairFacts) -> bool {
+    let (Fact::Known(master), Fact::Known(slave)) = (&facts.runtime, &pair.partner) else { return false };
+    let limit = if Lag::between(master.max_offset, slave.max_offset).has_caught_up() { STALLED } else { SEND_WAITS };
+    // A slave whose next message has expired never catches up, however small its lag is.
+    let has_gap = master.min_offset.is_some_and(|start| start > slave.max_offset);
+    pair.ha_connection == Fact::Known(HaConnection::Standing) && (has_gap || pair.behind_for >= Some(limit))
 }
 
 /// Returns whether at least one NameServer answers, and all that answer have a slave under this brokerName.

@@ -9,7 +9,7 @@ use crate::{
         cut_off::is_lowered,
         durability::{Running, Shared, Slaves, Step, next},
         facts::{BrokerFacts, MemberFacts},
-        sync_policy::{Slave, Track, slave_of},
+        sync_policy::{Slave, Track, is_far_behind, slave_of},
     },
     rocketmq::{flush::Flush, online::IN_SYNC_REPLICAS},
     vocabulary::Fact,
@@ -20,6 +20,7 @@ use std::time::Duration;
 /// this host still hears a majority.
 pub fn needs_hosts(expected: &ExpectedBroker, facts: &BrokerFacts, config_hosts: usize) -> bool {
     let does_without = is_lowered(expected, facts) || expected.partners.iter().any(|partner| partner.is_drained);
+    let does_without = does_without || facts.pairs.iter().any(|pair| is_far_behind(facts, pair));
     expected.replicas == Some(SyncPolicy::Available) && (facts.lacks_connection() || does_without && config_hosts > 2)
 }
 

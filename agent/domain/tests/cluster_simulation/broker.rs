@@ -282,8 +282,14 @@ impl World {
 
     pub fn fetch(&mut self, slave: usize, master: usize, group: &str) {
         let from = self.hosts[slave].units[group].store.log.len();
-        let batch: Vec<usize> =
-            self.hosts[master].units[group].store.log.iter().skip(from).take(BATCH).copied().collect();
+        let batch: Vec<usize> = self.hosts[master].units[group]
+            .store
+            .log
+            .iter()
+            .skip(from)
+            .take(if self.has_slow_slaves { 0 } else { BATCH })
+            .copied()
+            .collect();
         let offset = self.hosts[master].units[group].store.offset;
         let store = &mut self.unit_mut(slave, group).store;
         store.log.extend(batch);

@@ -134,6 +134,12 @@ impl World {
         Some(all.iter().filter_map(|it| it.registration.clone()).collect())
     }
 
+    /// A master stores at most one send in a tick.
+    fn behind_for(&self, master: usize, slave: usize, group: &str) -> std::time::Duration {
+        let [master, slave] = [master, slave].map(|at| self.hosts[at].units[group].store.log.len() as u32);
+        crate::world::TICK * master.saturating_sub(slave + 1)
+    }
+
     fn pair(&self, at: usize, own: &Process, partner: &Partner, group: &str) -> PairFacts {
         let host = index(&partner.host);
         let other = self.ask(at, host, group);
@@ -148,7 +154,7 @@ impl World {
                 None => HaConnection::Missing,
             }),
             ha_reconnects: 0,
-            behind_for: None,
+            behind_for: other.filter(|_| own.role == Role::Master).map(|_| self.behind_for(at, host, group)),
             unauthorized: None,
         }
     }

@@ -30,6 +30,7 @@ pub fn play(world: &mut World, seed: u64) -> Checked {
         lost_upgrade,
         older_store,
         store_under_start,
+        slow_slave,
     ];
     stories[seed as usize / 3 % stories.len()](world, &pair)?;
     world.recover()
@@ -158,4 +159,12 @@ fn lost_upgrade(world: &mut World, Pair { master, .. }: &Pair) -> Checked {
         true => Ok(()),
         false => Err("an upgrade still waits for the lost host after a promotion".to_owned()),
     }
+}
+
+/// Liveness rule 5: a slave that is connected and far behind stops no master.
+fn slow_slave(world: &mut World, Pair { group, .. }: &Pair) -> Checked {
+    world.has_slow_slaves = true;
+    world.run(25)?;
+    world.has_slow_slaves = false;
+    world.clients.streaks.get(group).map(drop).ok_or_else(|| "a slow slave stops its master's sends".to_owned())
 }

@@ -109,6 +109,8 @@ pub struct World {
     pub broken_release: Option<Version>,
     /// Comparisons and the answers of brokers take a tick.
     pub has_slow_answers: bool,
+    /// Connected slaves get nothing, as over a very slow link.
+    pub has_slow_slaves: bool,
     pub last_pid: u32,
     pub tally: Tally,
     pub trace: Vec<String>,
@@ -133,6 +135,7 @@ impl World {
             elections: BTreeMap::new(),
             broken_release: None,
             has_slow_answers: false,
+            has_slow_slaves: false,
             last_pid: 0,
             tally: Tally::new(),
             trace: Vec::new(),

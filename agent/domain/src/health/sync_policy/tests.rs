@@ -145,7 +145,18 @@ fn a_slave_whose_next_message_has_expired_does_not_replicate() {
         let runtime = Fact::Known(Runtime { min_offset: Some(900), max_offset: 1000, ..Runtime::default() });
         slave(&BrokerFacts { runtime, ..facts(Fact::Known(HaConnection::Standing), there) }, None)
     };
-    assert_eq!([899, 900].map(ends_at), [Unknown, Replicates(Lag(100))]);
+    assert_eq!([899, 900].map(ends_at), [Away(Gone), Replicates(Lag(100))]);
+}
+
+#[test]
+fn a_connected_slave_is_away_while_sends_would_wait_for_it_in_vain() {
+    let is_away = |lag, seconds| {
+        let mut facts = facts(Fact::Known(HaConnection::Standing), Fact::Known(PartnerFacts::default()));
+        facts.runtime = Fact::Known(Runtime { max_offset: lag, ..Runtime::default() });
+        facts.pairs[0].behind_for = Some(Duration::from_secs(seconds));
+        slave(&facts, None) == Away(Gone)
+    };
+    assert_eq!([is_away(1 << 30, 3), is_away(9, 30), is_away(1 << 30, 2), is_away(9, 29)], [true, true, false, false]);
 }
 
 #[test]
