@@ -7,6 +7,7 @@
 
 mod broker_log;
 mod channel;
+mod copy;
 mod damage;
 mod elected;
 mod grant;
@@ -18,7 +19,7 @@ mod resync;
 mod seek;
 mod seeker;
 
-pub use resync::ResyncOrder;
+pub use resync::{ResyncOrder, ResyncPlan};
 
 use crate::{
     config::{

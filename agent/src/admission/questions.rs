@@ -54,6 +54,7 @@ impl Seeker<'_> {
             Question::Tails { peer, range, enough } => {
                 Answer::Tails(compare(&self.pair(&peer)?, range, enough).await?.difference())
             }
+            Question::UnequalFile(host, range) => Answer::Offset(self.unequal_file(&host, range).await?),
             Question::Fork { peer, forks, master, slave } => {
                 Answer::Offset(fork(&self.pair(&peer)?, &forks, &master, &slave).await?)
             }

@@ -19,7 +19,7 @@ use tracing::info;
 const FILE_SIZE: u64 = 6_000_000;
 
 impl Seeker<'_> {
-    pub(super) async fn repair_queues(&self, master: &HostName, end: u64) -> anyhow::Result<()> {
+    pub(super) async fn repair_queues(&self, master: &HostName, end: u64, is_resync: bool) -> anyhow::Result<()> {
         let Some(config) = self.facts.instance.broker.as_ref().map(|it| &it.config).filter(|it| are_plain(it)) else {
             return Ok(());
         };
@@ -27,7 +27,7 @@ impl Seeker<'_> {
         let Some(mut found) = master.compare_queues(&self.log, store, end).await? else { return Ok(()) };
         // With controllers, the queues end at the last confirmed message.
         let may_lag = self.launch.role == Role::Member || self.in_store(|store| store.abort().exists())?;
-        found.differences.retain(|it| it.needs_repair(may_lag));
+        found.differences.retain(|it| is_resync || it.needs_repair(may_lag));
         // The offsets go first: once the queues agree, nothing shows that they belong to others.
         let topics: BTreeSet<&str> =
             found.differences.iter().filter(|it| it.own.offsets.end > 0).map(|it| it.topic.as_str()).collect();

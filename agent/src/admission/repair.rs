@@ -62,9 +62,12 @@ impl Seeker<'_> {
                     warn!(instance = %name, "{name} may deliver the messages of the last minute again: {error:#}");
                 }
             }
-            Repair::Queues(host, end) => self.repair_queues(&host, end).await.inspect_err(|error| {
-                warn!(instance = %name, "{name}: cannot compare or repair its queues: {error:#}");
-            })?,
+            Repair::History(host, range) => self.fetch_history(&host, range).await?,
+            Repair::Queues { host, end, is_resync } => {
+                self.repair_queues(&host, end, is_resync).await.inspect_err(|error| {
+                    warn!(instance = %name, "{name}: cannot compare or repair its queues: {error:#}");
+                })?
+            }
             Repair::Epochs(epochs) => self.in_store(|store| elected::set_epochs(store, &epochs))??,
             Repair::Depose => self.leader().await?.depose(cluster, group).await?,
             Repair::ForgetGroup(ids) => self.leader().await?.forget(cluster, group, &ids).await?,

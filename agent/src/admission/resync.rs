@@ -11,39 +11,41 @@ use crate::{
     resend,
     store::{
         commit_log::{LocalLog, Log, LogError, Pair, Side, compare},
-        divergence, mark,
-        set_aside::set_aside,
+        divergence,
+        room::lacks_room,
     },
     supervise,
 };
 use anyhow::{Context, bail};
 use rocketmq_agent_domain::{
-    admission::{enough, finding::NO_ROOM_FOR_RESYNC, surplus::Surplus},
+    admission::{
+        enough,
+        surplus::{Surplus, shared_files},
+    },
     desired::launch::StoreFormat,
     rocketmq::commit_log::Extent,
-    vocabulary::{Cause, HostName, InstanceName, Role, Size},
+    vocabulary::{HostName, InstanceName, Role, Size},
 };
 use std::{
     fs::{self, File, TryLockError},
-    path::{Path, PathBuf},
+    path::PathBuf,
 };
-use tracing::warn;
 
 /// The suffix of the note that a resync has begun. The note holds the folder's name, so that an attempt after a kill
 /// uses the same folder.
 const RESYNC: &str = ".resync";
 /// The suffix of a person's order. It counts only while its operation or command keeps it locked.
 const ORDER: &str = ".resync-order";
-/// Queues and the index need room beside the messages: a tenth of their size.
-const SHARE_OF_QUEUES: u64 = 10;
 
 /// What a resync of a slave takes.
 #[derive(Debug)]
-pub struct Resync {
+pub struct ResyncPlan {
     /// Its master's host.
     pub master: HostName,
     /// The size of the master's messages.
     pub size: Size,
+    /// How much of that stays in place if it proves equal, because the disk has no room for a second store.
+    pub kept: Size,
     /// The store, in which the old one is kept.
     pub store: PathBuf,
     /// Whether the slave runs.
@@ -66,7 +68,7 @@ where
     Ok(Surplus::of(own, other, tails))
 }
 
-impl Resync {
+impl ResyncPlan {
     /// Copies the messages of the surplus's tail into a set-aside file, which waits for a person. Returns the file;
     /// `None` if there is no tail or no room.
     ///
@@ -94,25 +96,31 @@ impl Drop for ResyncOrder {
     }
 }
 
+impl Seeker<'_> {
+    /// Returns the host of its master, and whether that master waits for it.
+    async fn master(&self) -> anyhow::Result<(Option<HostName>, bool)> {
+        Ok(match self.launch.role {
+            Role::Slave => (self.launch.partners.first().cloned(), true),
+            Role::Member if self.store.format == StoreFormat::Epochs => {
+                let all = self.group().await?.in_sync;
+                let counts = all.iter().any(|it| it.host.is_none());
+                (all.into_iter().find(|it| it.is_master && it.is_alive).and_then(|it| it.host), counts)
+            }
+            _ => (None, true),
+        })
+    }
+}
+
 impl Admission {
     /// Checks whether a slave can be resynced from its master. Changes nothing.
     ///
     /// # Errors
     /// The instance is no slave of a master, its master cannot be asked, or the disk has no room for a second copy.
-    pub async fn can_resync(&self, name: &InstanceName) -> anyhow::Result<Resync> {
+    pub async fn can_resync(&self, name: &InstanceName) -> anyhow::Result<ResyncPlan> {
         let inventory = self.inventory()?;
         let seeker = Seeker::new(self, &inventory, name)?;
         let (instance, launch, store) = (seeker.facts.instance, seeker.launch, seeker.store);
-        // `counts`: its master waits for it.
-        let (master, counts) = match launch.role {
-            Role::Slave => (launch.partners.first().cloned(), true),
-            Role::Member if store.format == StoreFormat::Epochs => {
-                let all = seeker.group().await?.in_sync;
-                let counts = all.iter().any(|it| it.host.is_none());
-                (all.into_iter().find(|it| it.is_master && it.is_alive).and_then(|it| it.host), counts)
-            }
-            _ => (None, true),
-        };
+        let (master, counts) = seeker.master().await?;
         let Some(master) = &master else {
             bail!(text!(
                 "{name} is not a slave on this host: only a slave can copy its messages again",
@@ -134,9 +142,6 @@ impl Admission {
         let extent = log.extent().await.with_context(|| {
             text!("cannot ask the agent on {master} about its messages", "无法向 {master} 上的 agent 询问它的消息")
         })?;
-        if let Some(cause) = seeker.lacks_room(extent.length()) {
-            bail!("{}; {}", cause.what, cause.fix);
-        }
         let size = Size(extent.length());
         let runs = supervise::occupant_of(launch)?.is_some();
         let mut surplus = surplus(&Pair { local: &local, side: Side::Slave, remote: log }, &own, &extent).await?;
@@ -144,12 +149,20 @@ impl Admission {
         if let Some(known) = divergence::note(launch, master).read()? {
             surplus.tail.start = surplus.tail.start.min(known.offset.max(own.min.unwrap_or_default()));
         }
-        let with_tail = extent.length() + (surplus.tail.end - surplus.tail.start);
-        let set_aside = lacks_room(&launch.directory, with_tail).is_none().then(|| resend::folder(launch));
-        let is_dispensable = !counts || extent.serving && divergence::note(launch, master).exists();
-        Ok(Resync {
+        let equal = seeker.lacks_room(size.0).map_or(0..0, |_| shared_files(&own, &extent, surplus.tail.start));
+        let kept = Size(equal.end - equal.start);
+        if let Some(cause) = seeker.lacks_room(size.0 - kept.0) {
+            bail!("{}; {}", cause.what, cause.fix);
+        }
+        let with_tail = size.0 - kept.0 + (surplus.tail.end - surplus.tail.start);
+        let set_aside =
+            lacks_room(&launch.directory, with_tail, &inventory.desired).is_none().then(|| resend::folder(launch));
+        let is_lost = own.end < extent.offsets().start || divergence::note(launch, master).exists();
+        let is_dispensable = !counts || extent.serving && is_lost;
+        Ok(ResyncPlan {
             master: master.clone(),
             size,
+            kept,
             store: store.root.clone(),
             runs,
             is_dispensable,
@@ -184,6 +197,12 @@ impl Admission {
         self.is_resyncing(name) || File::open(self.path(name, ORDER)).is_ok_and(is_locked)
     }
 
+    /// Records that a resync has begun. Returns the name of the folder for what it sets aside.
+    pub(super) fn begin_resync(&self, name: &InstanceName) -> Result<String, FileError> {
+        let folder = read(&self.path(name, RESYNC)).unwrap_or_else(|| format!("set-aside-{}", clock::now().0));
+        self.write(&self.path(name, RESYNC), &folder).map(|()| folder)
+    }
+
     pub(super) fn is_resyncing(&self, name: &InstanceName) -> bool {
         self.path(name, RESYNC).exists()
     }
@@ -191,35 +210,6 @@ impl Admission {
     pub(super) fn gives_up_from(&self, name: &InstanceName) -> Option<u64> {
         read(&self.path(name, ORDER))
     }
-}
-
-impl Seeker<'_> {
-    /// Moves the store aside. Returns its new folder.
-    pub(super) async fn set_store_aside(&self) -> anyhow::Result<PathBuf> {
-        let (name, store, note) = (self.name(), self.store.clone(), self.admission.path(self.name(), RESYNC));
-        let folder: String = read(&note).unwrap_or_else(|| format!("set-aside-{}", clock::now().0));
-        self.admission.write(&note, &folder)?;
-        let there = store.root.join(&folder);
-        warn!(instance = %name, "{name}: its store was moved to {}, and it copies all messages again", there.display());
-        self.log
-            .with(move |_| set_aside(&store, &folder).map_err(|source| LogError::Write { path: store.root, source }))
-            .await?;
-        mark::resync(self.launch).write(&clock::now())?;
-        self.admission.keep_store(name);
-        self.forget_divergence();
-        Ok(there)
-    }
-
-    pub(super) fn lacks_room(&self, bytes: u64) -> Option<Cause> {
-        lacks_room(self.store.commit_log.parent().unwrap_or(&self.store.root), bytes)
-    }
-}
-
-/// Returns the cause if a disk has no room for the master's messages beside its present content.
-fn lacks_room(store: &Path, size: u64) -> Option<Cause> {
-    let space = rustix::fs::statvfs(store).ok()?;
-    let (free, needed) = (space.f_bavail * space.f_frsize, size + size / SHARE_OF_QUEUES);
-    (free < needed).then(|| NO_ROOM_FOR_RESYNC.with(&[("free", &Size(free)), ("needed", &Size(needed))]))
 }
 
 #[cfg(test)]
@@ -231,7 +221,7 @@ mod tests {
     const FILE: u64 = 4096;
 
     /// Returns a log with one message of 100 bytes for each letter.
-    fn log(folder: &Path, letters: &str) -> (LocalLog, Extent) {
+    fn log(folder: &std::path::Path, letters: &str) -> (LocalLog, Extent) {
         let mut bytes = Vec::new();
         for letter in letters.bytes() {
             let (mut message, body) = (vec![0; 100], [letter; 9]);

@@ -91,7 +91,8 @@ impl<'s> Seeker<'s> {
             Request::SetAside(Removal::Messages { part, is_resent }) => {
                 self.copy_out(part, is_resent).await.map(Answer::File)
             }
-            Request::SetAside(Removal::Store) => self.set_store_aside().await.map(Answer::Folder),
+            Request::SetAside(Removal::Store) => self.set_aside(None).await.map(Answer::Folder),
+            Request::SetAside(Removal::Files(from)) => self.set_aside(Some(from)).await.map(Answer::Folder),
             Request::Note(note) => self.note(note).await.map(|()| Answer::Done),
         };
         answer.map_err(failure)
@@ -101,6 +102,7 @@ impl<'s> Seeker<'s> {
         match note {
             Note::MayLackMessages => mark::may_lack_messages(self.launch)?,
             Note::Wait(pending) => self.admission.wait(self.name(), &pending)?,
+            Note::Resync => drop(self.begin_resync()?),
             Note::Rewind(order) => self.order_rewind(order, None)?,
             Note::InheritedRewind(order) => rewind::order(self.launch, order)?,
             Note::RewindOfMaster(host, fork) => self.log_on(&host)?.rewind(fork).await?,

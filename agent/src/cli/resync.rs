@@ -8,7 +8,11 @@ use super::{
     orders::Order,
     question::asked,
 };
-use crate::{admission::Admission, config::settings::Settings, rollout::ByHand};
+use crate::{
+    admission::{Admission, ResyncPlan},
+    config::settings::Settings,
+    rollout::ByHand,
+};
 use rocketmq_agent_domain::{
     operations::step::Edit,
     register::document::intent::{self, Aim},
@@ -40,26 +44,8 @@ impl Resync {
             return cluster.follow(intent, &how).await;
         }
         let found = admission.can_resync(&name).await?;
-        say(text!(
-            "{name} will copy all messages from {} again: {}",
-            "{name} 从 {} 重新复制全部消息：{}",
-            found.master,
-            found.size
-        ))?;
-        say(text!(
-            "its current messages are kept in {}",
-            "它现在的内容保留在 {}",
-            found.store.join("set-aside-*").display()
-        ))?;
         let is_loss = found.surplus.size().0 > 0;
-        say(match is_loss {
-            true => text!(
-                "its master lacks up to {} of them. Consumers cannot read these after the resync",
-                "它的主节点最多缺少其中的 {}。重新复制之后，消费者读不到这些消息",
-                found.surplus.size()
-            ),
-            false => text!("its master has all of them", "它的主节点有其中的全部消息"),
-        })?;
+        describe(&name, &found)?;
         if is_loss && self.yes && !self.accept_loss {
             complain(text!(
                 "nothing was changed: {name} has messages that its master lacks. --yes --accept-loss sets them aside",
@@ -98,4 +84,38 @@ impl Resync {
         let order = Order { instances: vec![name.into()], now: is_at_once, wait: waits, message: self.message };
         order.run(verb, settings).await
     }
+}
+
+fn describe(name: &InstanceName, found: &ResyncPlan) -> std::io::Result<()> {
+    if found.kept.0 == 0 {
+        say(text!(
+            "{name} will copy all messages from {} again: {}",
+            "{name} 从 {} 重新复制全部消息：{}",
+            found.master,
+            found.size
+        ))?;
+        say(text!(
+            "its current messages are kept in {}",
+            "它现在的内容保留在 {}",
+            found.store.join("set-aside-*").display()
+        ))?;
+    } else {
+        let (master, kept, size) = (&found.master, found.kept, found.size);
+        say(text!(
+            "the disk has no room for a second store. {name} keeps the files that equal those on {master} (up to {kept} of {size}), and copies the rest",
+            "磁盘放不下第二个存储。{name} 保留与 {master} 上相同的文件（{size} 中最多 {kept}），并复制其余部分"
+        ))?;
+        say(text!(
+            "its other messages are kept in a folder set-aside-* beside its log",
+            "它的其他消息保留在日志旁边的 set-aside-* 目录里"
+        ))?;
+    }
+    say(match found.surplus.size().0 > 0 {
+        true => text!(
+            "its master lacks up to {} of them. Consumers cannot read these after the resync",
+            "它的主节点最多缺少其中的 {}。重新复制之后，消费者读不到这些消息",
+            found.surplus.size()
+        ),
+        false => text!("its master has all of them", "它的主节点有其中的全部消息"),
+    })
 }

@@ -14,6 +14,7 @@ mod queues;
 mod registration;
 mod resend;
 mod reserve;
+mod retention;
 mod rewind;
 mod wake_up;
 
@@ -146,6 +147,7 @@ impl Jvm {
             lease::run(beside(), told),
             rewind::run(beside()),
             queues::run(beside()),
+            retention::run(self.clone()),
             metadata::run(beside()),
             metadata::heirs::run(beside()),
             metadata::offsets::run(beside()),

@@ -20,6 +20,7 @@ pub mod queue_reserve;
 pub mod queues;
 pub mod recovery;
 pub mod rewind;
+pub mod room;
 pub mod scrub;
 pub mod set_aside;
 pub mod state;

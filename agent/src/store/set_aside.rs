@@ -31,6 +31,18 @@ fn set_aside_in(store: &Path, folder: &str) -> io::Result<()> {
     fs::File::open(store)?.sync_all()
 }
 
+/// Moves the index of the timers into such a folder. The broker then builds it again from its log.
+///
+/// # Errors
+/// A file or folder cannot be moved.
+pub fn set_timers_aside(store: &Path, folder: &str) -> io::Result<()> {
+    fs::create_dir_all(store.join(folder).join("config"))?;
+    for name in ["config/timercheck", "timerwheel", "timerlog"] {
+        crate::host::untrusted::if_there(fs::rename(store.join(name), store.join(folder).join(name)))?;
+    }
+    fs::File::open(store)?.sync_all()
+}
+
 #[cfg(test)]
 #[allow(clippy::unwrap_used)]
 mod tests {

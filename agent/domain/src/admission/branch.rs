@@ -93,9 +93,10 @@ pub enum Tail {
 
 /// Judges what a slave whose log ends at `slave_end` has behind a fork.
 pub fn tail(fork: u64, master: &Extent, slave_end: u64) -> Tail {
-    // Behind deleted files nothing can be compared; a slave that ends before them copies everything again.
     let from = fork.max(master.min.unwrap_or_default());
     match (slave_end > from, master.end > from) {
+        // The master has deleted that part, so nothing can show that it ever had these messages.
+        (false, _) if slave_end > fork => Tail::OtherBranch,
         (false, _) => Tail::Harmless,
         (true, false) if master.running => Tail::OtherBranch,
         (true, false) => Tail::Harmless,
@@ -166,6 +167,7 @@ mod tests {
         assert_eq!(tail(700, &master(900, true), 700), Tail::Harmless);
         assert_eq!(tail(700, &master(700, false), 800), Tail::Harmless, "the master takes it back");
         assert_eq!(tail(700, &master(700, true), 800), Tail::OtherBranch);
+        assert_eq!(tail(700, &Extent { min: Some(900), ..master(950, true) }, 800), Tail::OtherBranch);
         assert_eq!(tail(700, &master(900, false), 800), Tail::Compare(700..800));
         assert_eq!(tail(700, &master(1 << 30, true), 1 << 29), Tail::Compare(700..700 + SAMPLE));
     }

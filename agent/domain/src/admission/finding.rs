@@ -149,10 +149,20 @@ findings! {
         => "它的存储没有放到一边：它的主节点缺少它的 {size} 消息，而没有人放弃这些消息",
         "再次运行 `rocketmq-agent resync {instance}`，看看现在会放弃什么";
     NO_ROOM_FOR_RESYNC: "no-room-for-resync",
-        "it must copy all messages of its master again, which needs {needed}, but its disk has only {free} free",
+        "a copy of its master's messages needs {needed}, but only {free} fit on its disk: at {limit} %, brokers delete unexpired messages",
         "free space on its disk, for example by deleting set-aside-* in its store folder"
-        => "它要重新复制主节点的全部消息，需要 {needed}，而它的磁盘只剩 {free}",
+        => "复制主节点的消息需要 {needed}，但它的磁盘只放得下 {free}：使用率到 {limit} % 时，broker 会删除未过期的消息",
         "在它的磁盘上腾出这么多空间，例如删除存储目录里的 set-aside-*";
+    NO_ROOM_BESIDE_STORE: "no-room-for-resync",
+        "{of.what}. Its own store has {size} of older messages, all of which its master has deleted",
+        "free space on its disk. To delete that store and all stores set aside in it: `rm -r {folders}`"
+        => "{of.what}。它自己的存储有 {size} 较旧的消息，主节点已经把它们全部删除",
+        "在它的磁盘上腾出空间。要删除这个存储以及其中另存的所有存储：`rm -r {folders}`";
+    RESYNC_IN_PLACE: "resync-in-place",
+        "it keeps the files that equal those on host {host}, and fetches the rest: {done} of {total} in this step‹, about {seconds} s left›",
+        "wait: it starts afterwards"
+        => "它保留与主机 {host} 上相同的文件，并取回其余部分：这一步已完成 {done}/{total}‹，大约还要 {seconds} 秒›",
+        "请等待：完成后它会启动";
     STORE_SET_ASIDE: "store-set-aside",
         "it copies all messages again from host {host}; its old store is kept in {folder}",
         "delete that folder when the slave is in sync"

@@ -11,6 +11,7 @@ pub mod finding;
 pub mod offsets;
 pub mod queues;
 pub mod rewind;
+pub mod room;
 pub mod running;
 pub mod seat;
 pub mod silence;

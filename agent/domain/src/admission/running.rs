@@ -31,6 +31,11 @@ pub fn lead_of_stopped(slave: &Extent, end: u64, timeline: u64) -> Option<u64> {
     (!slave.running && slave.end > end && slave.timeline >= timeline).then(|| slave.end - end)
 }
 
+/// Returns whether a slave's log ends before its master's `start`. An empty slave has not begun yet.
+pub fn has_gap(end: u64, start: u64) -> bool {
+    (1..start).contains(&end)
+}
+
 /// What a running master does about a branch that is open for a slave.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum BranchStep {

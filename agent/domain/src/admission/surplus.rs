@@ -14,6 +14,13 @@ pub struct Surplus {
     pub tail: Range<u64>,
 }
 
+/// Returns the offsets of the full files that both logs have before `end`.
+pub fn shared_files(slave: &Extent, master: &Extent, end: u64) -> Range<u64> {
+    let common = Surplus::common(slave, master);
+    let end = end.min(common.end).min(master.end);
+    common.start..(end - end % slave.file_size.max(1)).max(common.start)
+}
+
 impl Surplus {
     pub fn size(&self) -> Size {
         Size(self.older + (self.tail.end - self.tail.start))

@@ -2,7 +2,7 @@
 
 use super::step::{Edit, Facts, Order, Pause, Progress, Verb, in_turn, not_ready};
 use crate::{
-    admission::finding::RESYNC_WOULD_LOSE,
+    admission::finding::{RESYNC_IN_PLACE, RESYNC_WOULD_LOSE},
     health::{
         report::in_words,
         turn::{self, Phase},
@@ -19,7 +19,12 @@ pub(super) fn step(resync: &Resync, facts: &Facts<'_>) -> Progress {
     }
     let slave = facts.instance(group.as_str(), host)?;
     if slave.resynced_at != *last {
-        return if slave.answers { Ok(Edit::Nothing) } else { Err(not_ready(slave, host).into()) };
+        // A large store takes longer than an operation may, and needs none any more.
+        return if slave.answers || slave.reasons.iter().any(|cause| RESYNC_IN_PLACE.is(cause)) {
+            Ok(Edit::Nothing)
+        } else {
+            Err(not_ready(slave, host).into())
+        };
     }
     let turn = slave.rollout.as_ref().filter(|turn| turn.verb == turn::Verb::Restart);
     let gate = turn.filter(|turn| turn.phase == Phase::Waits && !waits).and_then(|turn| turn.waits.as_ref());

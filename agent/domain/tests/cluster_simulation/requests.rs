@@ -85,7 +85,7 @@ impl World {
                 self.event(at, if is_resent { "branch left" } else { "tail set aside" });
                 return Ok(Answer::File(SetAside { from: 0, bytes: 0, messages: 0, file: "tail".into() }));
             }
-            Request::SetAside(removal) => panic!("the model has no resync: {removal:?}"),
+            Request::SetAside(_) | Request::Note(Note::Resync) => panic!("the model has no resync"),
             Request::Note(Note::MayLackMessages) => store.in_sync_at = None,
             Request::Note(Note::Wait(pending)) => self.hold(at, name, pending),
             Request::Note(Note::Rewind(order)) => store.go_back(order, clock),

@@ -6,6 +6,7 @@ mod compare;
 mod files;
 mod fill;
 mod fork;
+mod history;
 mod mend;
 mod survey;
 #[cfg(test)]

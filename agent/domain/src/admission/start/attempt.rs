@@ -56,6 +56,8 @@ pub(super) struct Progress {
     pub is_checked: bool,
     /// When the place of a difference was last scrubbed in vain.
     pub scrubbed_at: Option<Duration>,
+    /// Up to where a resync has found its files equal to its master's.
+    pub equal_until: Option<u64>,
     /// The present slave was asked to cut its log.
     pub has_cut: bool,
     /// What was taken back from the present member so far: the first offset and the number of bytes.

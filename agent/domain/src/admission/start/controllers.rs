@@ -163,7 +163,7 @@ impl Attempt<'_> {
                     self.follow(peer, &own, &other, None)?
                 };
                 // An empty log needs no epoch, and with one it would ask for offsets that the master may have deleted.
-                if !matches!(grounds, Grounds::Resynced { .. }) {
+                if !matches!(grounds, Grounds::Resynced { .. }) || self.notes()?.has_epochs {
                     // Its log is a part of the master's now, whatever its own epochs said.
                     let end = self.log()?.end;
                     epochs.truncate(epochs.partition_point(|it| it.start_offset <= end).max(1));

@@ -12,6 +12,7 @@ mod master;
 mod partner;
 mod rejoin;
 mod request;
+mod resync;
 mod slave;
 #[cfg(test)]
 mod tests;

@@ -68,7 +68,7 @@ impl Attempt<'_> {
         if timeline.lost.is_none() && !stays {
             let (end, (_, now)) = (self.end.unwrap_or_default(), ask!(self, Question::Clock, Clock)?);
             if end == other.end {
-                self.perform(Repair::Queues(peer.host.clone(), end))?;
+                self.perform(Repair::Queues { host: peer.host.clone(), end, is_resync: false })?;
                 self.perform(Repair::Deliveries(peer.host.clone()))?;
             }
             if let Some(order) = Rewind::of_heir(other, end, now) {

@@ -62,6 +62,8 @@ pub enum Question {
     Broker(HostName),
     /// `Tails`: the first difference in a range. The search ends after `enough` equal bytes.
     Tails { peer: Peer, range: Range<u64>, enough: u64 },
+    /// `Offset` of the first file in a range of full files that differs from the one on this host.
+    UnequalFile(HostName, Range<u64>),
     /// `Offset` behind which the slave has another branch than the master with these forks.
     Fork { peer: Peer, forks: Vec<u64>, master: Box<Extent>, slave: Box<Extent> },
     /// The same for a slave with this `end`, read through its broker.
@@ -99,14 +101,21 @@ pub enum Repair {
     },
     /// Gives an empty log the first messages of this master, and its tables.
     Begin(HostName, Box<Extent>),
+    /// Fetches these files, which lie before the first own one, from the master on this host.
+    History(HostName, Range<u64>),
     /// Cuts off the incomplete message at this offset, as the master's host has asked.
     Blank(u64),
     /// Asks that of the slave on this host.
     CutSlave(HostName, u64),
     /// Ends the log at a fork, and moves the stored consumer offsets back to it.
     Truncate(u64, QueueForks),
-    /// Makes the queues agree with those of the master on this host. The log ends at this offset.
-    Queues(HostName, u64),
+    /// Makes the queues agree with those of the master on this host. The log ends at `end`. A resync also replaces
+    /// those in doubt.
+    Queues {
+        host: HostName,
+        end: u64,
+        is_resync: bool,
+    },
     /// Takes over how far the stopped master on this host had delivered.
     Deliveries(HostName),
     Epochs(Vec<Epoch>),
@@ -123,6 +132,8 @@ pub enum Removal {
     Messages { part: Part, is_resent: bool },
     /// Moves the whole store into a folder. `Folder`.
     Store,
+    /// Moves only the files of the log from this offset on. `Folder`.
+    Files(u64),
 }
 
 /// What must be on disk before the attempt goes on.
@@ -131,6 +142,8 @@ pub enum Note {
     /// The slave is no longer known to have been in sync.
     MayLackMessages,
     Wait(Pending),
+    /// A resync has begun, and outlasts its order.
+    Resync,
     Rewind(RewindOrder),
     /// The rewind that the old master owed.
     InheritedRewind(Rewind),

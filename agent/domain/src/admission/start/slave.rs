@@ -2,16 +2,16 @@
 //! set aside: `docs/decisions/0085-branches.md`.
 
 use super::{
-    Failure, Note, Notes, Peer, Question, Removal, Repair,
+    Failure, Note, Peer, Question, Removal, Repair,
     attempt::{Attempt, Flow, Halt},
     master::grounds_after,
 };
 use crate::{
-    admission::{Grounds, Lengths, finding, surplus::Surplus},
+    admission::{Grounds, Lengths, finding},
     rocketmq::commit_log::{Extent, TailState},
     vocabulary::{Role, Size, Timestamp},
 };
-use std::{ops::Range, path::PathBuf};
+use std::ops::Range;
 
 impl Attempt<'_> {
     /// Cuts a slave's log where it departs from its master's. See [`Self::leave_branch`] for `promoted_at`.
@@ -81,33 +81,11 @@ impl Attempt<'_> {
         }
         let grounds = self.check_prefix(peer, &own, other)?;
         // The comparison of running members finds what this leaves.
-        match self.perform(Repair::Queues(peer.host.clone(), own.end)) {
+        match self.perform(Repair::Queues { host: peer.host.clone(), end: own.end, is_resync: folder.is_some() }) {
             Ok(_) | Err(Halt::Failure(_)) => {}
             Err(halt) => return Err(halt),
         }
         Ok(folder.map_or(grounds, |folder| Grounds::Resynced { folder }))
-    }
-
-    /// Sets the store aside if a person has ordered that, or if its log ends before its master's begins.
-    fn resync(&mut self, peer: &Peer, notes: &Notes, own: &Extent, other: &Extent) -> Flow<Option<PathBuf>> {
-        let member = self.member(peer);
-        let has_gap =
-            matches!(member.lengths(own, other), Lengths::Refused(cause) if finding::SLAVE_TOO_SHORT.is(&cause));
-        if !has_gap && !notes.is_to_resync {
-            return Ok(None);
-        }
-        if !has_gap && !notes.is_resyncing {
-            let tails = self.tails(peer, &Surplus::common(own, other), Role::Master)?;
-            let tail = Surplus::of(own, other, tails).tail;
-            if !tail.is_empty() && notes.gives_up_from.is_none_or(|from| tail.start < from) {
-                let size = Size(tail.end - tail.start);
-                return self.waits(finding::RESYNC_WOULD_LOSE.with(&[("size", &size), ("instance", member.instance)]));
-            }
-        }
-        if let Some(cause) = ask!(self, Question::Room(other.length()), Obstacle)? {
-            return self.waits(cause);
-        }
-        ask!(self, Removal::Store, Folder).map(Some)
     }
 
     fn check_prefix(&mut self, peer: &Peer, own: &Extent, other: &Extent) -> Flow<Grounds> {

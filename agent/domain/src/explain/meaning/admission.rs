@@ -36,6 +36,10 @@ meanings! {
         "The commit logs of two members cannot be compared." => "无法比较两个成员的 commit log。",
         "A member does not start before they are." => "在比较之前，成员不会启动。",
         "Read the reason: usually a file or disk cannot be read or written. The agent tries again every second." => "查看原因：多半是文件或磁盘不能读写。agent 每秒再试一次。";
+    "resync-in-place":
+        "A slave's disk has no room for a second store. Its resync compares each file with the master's, and keeps the equal ones." => "从节点的磁盘放不下第二个存储。重新复制时会把每个文件与主节点的比较，并保留相同的文件。",
+        "The slave is stopped meanwhile, so new messages exist on one host only." => "这期间从节点处于停止状态，所以新消息只在一台主机上。",
+        "Wait." => "等待。";
     "queues-differ":
         "The same queue offset gives different messages on a slave and its master, for example after a topic was deleted and made again." => "同一个队列位点在从节点和主节点上给出不同的消息，例如在主题被删除又重建之后。",
         "If the master were lost now, consumers of these topics could miss messages." => "如果主节点现在丢失，这些主题的消费者可能漏掉消息。",
