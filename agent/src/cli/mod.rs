@@ -52,6 +52,7 @@ mod remove;
 mod render;
 mod restore;
 mod resync;
+mod rewind;
 mod running;
 mod schema;
 mod scrub;
@@ -163,6 +164,8 @@ enum Command {
     Start(orders::Start),
     #[command(about = help!("Make a slave of this host copy all messages from its master again", "让这台主机的从节点从主节点重新复制所有消息"))]
     Resync(resync::Resync),
+    #[command(about = help!("Move consumers back to a fork of the log, when the agent reports rewind-held", "在 agent 报告 rewind-held 时，把消费者退回到日志的分叉处"))]
+    Rewind(rewind::Rewind),
     #[command(about = help!("Check this host's commit logs, and repair them from other members; exit status 3 if damage is left", "检查这台主机的 commit log，并从其他成员修复；仍有损坏时退出状态为 3"))]
     Scrub(scrub::Scrub),
     #[command(about = help!("Send a test message to everybody in notify.toml", "向 notify.toml 中的所有接收者发送测试消息"))]
@@ -334,6 +337,7 @@ fn dispatch(arguments: Arguments) -> anyhow::Result<ExitCode> {
         Command::Restart(restart) => finish(restart.run(settings)),
         Command::Stop(stop) => finish(stop.run(settings)),
         Command::Start(start) => finish(start.run(settings)),
+        Command::Rewind(rewind) => finish(rewind.run(settings)),
         Command::Resync(resync) => finish(resync.run(settings)),
         Command::Scrub(scrub) => finish(scrub.run(settings)),
         Command::Notify(notify) => finish(notify.run(settings)),

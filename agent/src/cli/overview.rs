@@ -19,7 +19,7 @@ fn tasks() -> [(Text, &'static [&'static str]); 7] {
         ),
         (
             text!("Recover topics and messages", "恢复主题和消息"),
-            &["backup", "restore", "copy-topics", "unread", "resync", "scrub", "messages"],
+            &["backup", "restore", "copy-topics", "unread", "resync", "rewind", "scrub", "messages"],
         ),
         (text!("Set up a cluster", "建立集群"), &["init", "join", "invite", "import", "bundle", "secret"]),
         (text!("Test failures and alerts", "测试故障和告警"), &["drill", "notify"]),

@@ -15,7 +15,7 @@ mod registration;
 mod resend;
 mod reserve;
 mod retention;
-mod rewind;
+pub mod rewind;
 mod wake_up;
 
 use crate::{

@@ -3,13 +3,14 @@
 
 use super::{Goal, Jvm, epochs::Review};
 use crate::{
+    host::clock,
     rocketmq::remoting::{Broker, RemotingError},
     store::{commit_log::LocalLog, rewind},
 };
 use rocketmq_agent_domain::{
     admission::{
         offsets::Offsets,
-        rewind::{QueueForks, Reset, Rewind, queues},
+        rewind::{LONGEST_REPLAY, QueueForks, Reset, Rewind, queues},
     },
     desired::{ExpectedBroker, Instance},
     rocketmq::topics::is_group_of_users,
@@ -123,12 +124,21 @@ impl Run {
 
     async fn step(&mut self, master: &Master<'_>, order: &Rewind) -> anyhow::Result<()> {
         let mut present = master.broker.consumer_offsets().await?;
+        if !order.is_applied
+            && master
+                .log
+                .first_time(order.fork)
+                .await?
+                .is_some_and(|first| clock::now().since(first.max(order.at)) > LONGEST_REPLAY)
+        {
+            return self.late_step(master, order, &present).await;
+        }
         let due = self.due(order, &present);
         self.find_forks(master, order.fork, &due).await?;
         let (resets, mut next) = (order.resets(&due, &self.forks), Rewind { is_applied: true, ..order.clone() });
         self.first.get_or_insert_with(|| present.clone());
         for resets in resets.chunk_by(|one, other| (&one.topic, &one.group) == (&other.topic, &other.group)) {
-            if master.reset(resets, order.at).await? {
+            if reset(&master.broker, master.resets_itself, resets, order.at).await? {
                 self.done.extend(resets.iter().map(|reset| (reset.entry(), reset.queue)));
             }
         }
@@ -149,6 +159,30 @@ impl Run {
             () if order.is_applied && self.began.elapsed() >= WINDOW => note.remove()?,
             () if next != *order => note.write(&next)?,
             () => {}
+        }
+        Ok(())
+    }
+
+    /// Ends an order that would replay too much, and leaves the rest of it to a person.
+    async fn late_step(&mut self, master: &Master<'_>, order: &Rewind, present: &Offsets) -> anyhow::Result<()> {
+        let launch = &master.instance.launch;
+        let (name, note) = (&launch.instance, rewind::note(launch));
+        // The log behind the fork may take long to read, and a fence comes too late anyway.
+        if order.is_fence() {
+            return Ok(note.write(&Rewind { is_unfenced: true, ..order.clone() })?);
+        }
+        self.find_forks(master, order.fork, present).await?;
+        let (resets, held) = order.late_resets(&master.broker.consumer_offsets().await?, &self.forks);
+        if let Some(held) = held {
+            warn!(instance = %name, "{name}: {}", held.warning(name, clock::in_words).what);
+            rewind::held(launch).write(&held.after(rewind::held(launch).read().unwrap_or_default()))?;
+        }
+        // These consumers have not run since, and read their offsets when they start.
+        for it in resets {
+            is_taken(master.broker.set_offset(&it.group, &it.topic, it.queue, it.offset).await)?;
+        }
+        if note.read()?.as_ref() == Some(order) {
+            note.remove()?;
         }
         Ok(())
     }
@@ -188,21 +222,27 @@ impl Run {
     }
 }
 
-impl Master<'_> {
-    /// Sets the offsets of one group in one topic. Returns whether its running consumers will follow.
-    async fn reset(&self, resets: &[Reset], at: Timestamp) -> Result<bool, RemotingError> {
-        for reset in resets {
-            // A reset pins an offset until the next pull. RocketMQ's own groups never pull: the check of transactions
-            // would begin there in every round, and commit them again (5.5.0 `ConsumerOffsetManager.queryOffset`).
-            let is_pinned = self.resets_itself && is_group_of_users(&reset.group);
-            // The broker refuses an offset whose message has expired, and a topic or group that is gone.
-            if !is_pinned || !is_taken(self.broker.reset_queue(reset).await)? {
-                is_taken(self.broker.set_offset(&reset.group, &reset.topic, reset.queue, reset.offset).await)?;
-            }
+/// Sets the offsets of one group in one topic. Returns whether its running consumers will follow.
+///
+/// # Errors
+/// The master does not answer.
+pub async fn reset(
+    broker: &Broker,
+    resets_itself: bool,
+    resets: &[Reset],
+    at: Timestamp,
+) -> Result<bool, RemotingError> {
+    for reset in resets {
+        // A reset pins an offset until the next pull. RocketMQ's own groups never pull: the check of transactions
+        // would begin there in every round, and commit them again (5.5.0 `ConsumerOffsetManager.queryOffset`).
+        let is_pinned = resets_itself && is_group_of_users(&reset.group);
+        // The broker refuses an offset whose message has expired, and a topic or group that is gone.
+        if !is_pinned || !is_taken(broker.reset_queue(reset).await)? {
+            is_taken(broker.set_offset(&reset.group, &reset.topic, reset.queue, reset.offset).await)?;
         }
-        let Some(first) = resets.first().filter(|_| !self.resets_itself) else { return Ok(true) };
-        is_taken(self.broker.reset_consumers(&first.topic, &first.group, at).await)
     }
+    let Some(first) = resets.first().filter(|_| !resets_itself) else { return Ok(true) };
+    is_taken(broker.reset_consumers(&first.topic, &first.group, at).await)
 }
 
 /// Returns whether the broker did what it was asked.

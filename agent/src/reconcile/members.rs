@@ -70,7 +70,7 @@ pub(super) fn tell(
     let lost = lost_tables::cause(&instance.launch, clock::in_words);
     let differs = differ.iter().filter(|((member, _), _)| member == name).map(|(_, cause)| cause.clone());
     let (not_compared, differs): (Vec<_>, Vec<_>) = differs.partition(|cause| LOGS_NOT_COMPARED.is(cause));
-    report.warnings.extend(not_compared.into_iter().chain(rewind::warning(&instance.launch)));
+    report.warnings.extend(not_compared.into_iter().chain(rewind::warnings(&instance.launch)));
     for cause in differs.into_iter().chain(divergence::causes(&instance.launch)).chain(lost) {
         report.reasons.push(cause);
         if report.state == State::Ready {

@@ -103,7 +103,8 @@ pub(super) async fn spans(broker: &Broker, queues: BTreeSet<(String, u32)>) -> R
     stream::iter(queues).map(span).buffer_unordered(AT_ONCE).try_collect().await
 }
 
-pub(super) async fn master(group: &BrokerName, topology: &Topology, placement: &Placement) -> anyhow::Result<Broker> {
+/// Returns the master that the NameServers list for a group.
+pub async fn master(group: &BrokerName, topology: &Topology, placement: &Placement) -> anyhow::Result<Broker> {
     let client = acl::client(topology, placement, TIMEOUT)?;
     for namesrv in namesrv_addresses(topology, placement, |host| host.address) {
         let info = NameServer::new(&client, namesrv.to_string(), TIMEOUT).cluster_info().await;

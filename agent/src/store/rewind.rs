@@ -2,7 +2,7 @@
 
 use super::{notes::Note, state::StoreError};
 use rocketmq_agent_domain::{
-    admission::rewind::Rewind,
+    admission::rewind::{HeldRewind, Rewind},
     desired::launch::Launch,
     vocabulary::{Cause, Role},
 };
@@ -31,7 +31,14 @@ pub fn is_pending(launch: &Launch) -> bool {
     launch.role != Role::Slave && note(launch).read().is_ok_and(|note| note.is_some_and(|it| it.is_fence()))
 }
 
-/// Returns the warning for a master that takes sends although its consumers are not moved back.
-pub fn warning(launch: &Launch) -> Option<Cause> {
-    note(launch).read().ok()??.warning()
+/// Returns the note of a rewind that waits for a person.
+pub fn held(launch: &Launch) -> Note<HeldRewind> {
+    Note::new(&launch.directory, "rewind-held")
+}
+
+/// Returns the warnings for a broker whose consumers are not moved back.
+pub fn warnings(launch: &Launch) -> impl Iterator<Item = Cause> {
+    let held =
+        held(launch).read().unwrap_or_default().map(|it| it.warning(&launch.instance, crate::host::clock::in_words));
+    note(launch).read().unwrap_or_default().and_then(|it| it.warning()).into_iter().chain(held)
 }

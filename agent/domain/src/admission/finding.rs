@@ -173,6 +173,11 @@ findings! {
         "to keep the master's messages, run `rocketmq-agent resync {instance}` on the slave's host; the slave's old store is kept in a folder"
         => "它的 commit log 与主机 {host} 上的从偏移 {offset} 起不同：主节点的到 {master}‹（存储于 {master_time}）›，从节点的到 {slave}‹（存储于 {slave_time}）›",
         "以主节点的内容继续：在从节点的主机上运行 `rocketmq-agent resync {instance}`，从节点的存储会保留在一个目录里";
+    REWIND_HELD: "rewind-held",
+        "its log may have lost its end at {time}, and consumers may have skipped the next messages; moving them back replays {messages} messages or more",
+        "run `rocketmq-agent rewind {instance}` to move them back, or add `--dismiss` to leave them"
+        => "它的日志可能在 {time} 丢了末尾，消费者可能跳过了随后的消息；把它们退回会重复投递至少 {messages} 条消息",
+        "运行 `rocketmq-agent rewind {instance}` 把它们退回，或加上 `--dismiss` 保持不变";
     QUEUES_DIFFER: "queues-differ",
         "its queues of {topics}‹ and {more} more topics› give other messages than its master's",
         "wait: the agent restarts this member to repair them, as soon as the cluster can spare it"

@@ -4,15 +4,18 @@
 //! New messages take the queue offsets of the lost ones. A consumer that has read the lost ones would skip them. One
 //! that RocketMQ corrects by itself jumps to the queue's present end, and drops what it had fetched but not consumed.
 
-use super::offsets::{Offsets, merged};
+use super::{
+    finding::REWIND_HELD,
+    offsets::{Offsets, merged},
+};
 use crate::{
     health::finding::NOT_REWOUND,
     rocketmq::commit_log::Extent,
     rocketmq::topics::is_group_of_users,
-    vocabulary::{Cause, Timestamp},
+    vocabulary::{Cause, InstanceName, Timestamp},
 };
 use serde::{Deserialize, Serialize};
-use std::collections::BTreeMap;
+use std::{collections::BTreeMap, time::Duration};
 
 /// Topic and queueId → the offset that the queue's first message behind the fork has or will have.
 pub type QueueForks = BTreeMap<(String, u32), i64>;
@@ -38,6 +41,46 @@ pub struct Rewind {
     pub is_unfenced: bool,
 }
 
+/// Unasked, a rewind replays at most what a master has stored in this time.
+pub const LONGEST_REPLAY: Duration = Duration::from_secs(300);
+
+/// A rewind that came too late, and waits for a person.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct HeldRewind {
+    /// The time of the fork.
+    pub at: Timestamp,
+    /// Where the consumers would go back to.
+    pub offsets: Offsets,
+    /// How many messages they would have got again when it was held.
+    pub messages: u64,
+}
+
+impl HeldRewind {
+    /// Returns one for this and an `earlier` one.
+    pub fn after(self, earlier: Option<Self>) -> Self {
+        let Some(it) = earlier else { return self };
+        Self {
+            at: self.at.min(it.at),
+            offsets: lowest(&self.offsets, &it.offsets),
+            messages: self.messages.max(it.messages),
+        }
+    }
+
+    /// Returns the offsets to set now, each with the number of messages that it replays.
+    pub fn resets(&self, present: &Offsets) -> Vec<(Reset, u64)> {
+        let resets = queues(&self.offsets).filter_map(|(topic, group, queue, offset)| {
+            let reset = Reset { topic: topic.to_owned(), group: group.to_owned(), queue, offset, was_beyond: true };
+            let replay = reset.offset_in(present).filter(|stored| *stored > offset)?.abs_diff(offset);
+            Some((reset, replay))
+        });
+        resets.collect()
+    }
+
+    pub fn warning(&self, instance: &InstanceName, in_words: fn(Timestamp) -> String) -> Cause {
+        REWIND_HELD.with(&[("time", &in_words(self.at)), ("messages", &self.messages), ("instance", instance)])
+    }
+}
+
 /// One consumer offset to set.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Reset {
@@ -50,6 +93,10 @@ pub struct Reset {
 }
 
 impl Reset {
+    fn offset_in(&self, table: &Offsets) -> Option<i64> {
+        table.get(&self.entry())?.get(&self.queue).copied()
+    }
+
     /// Returns the key of its entry in a table of offsets.
     pub fn entry(&self) -> String {
         format!("{}@{}", self.topic, self.group)
@@ -133,6 +180,21 @@ impl Rewind {
         resets.collect()
     }
 
+    /// Does the same for an order that is older than [`LONGEST_REPLAY`]. Only consumers that have not moved since the
+    /// fork go back. The others have read on, or a person has moved them.
+    pub fn late_resets(&self, present: &Offsets, forks: &QueueForks) -> (Vec<Reset>, Option<HeldRewind>) {
+        let mut resets = self.resets(present, forks);
+        resets.retain(|it| it.offset_in(present) > Some(it.offset));
+        let mut held = HeldRewind { at: self.at, offsets: Offsets::new(), messages: 0 };
+        for reset in
+            resets.extract_if(.., |it| it.offset_in(present) != it.offset_in(&self.ceilings)).filter(|it| it.was_beyond)
+        {
+            held.offsets.entry(reset.entry()).or_default().insert(reset.queue, reset.offset);
+        }
+        held.messages = held.resets(present).iter().map(|(_, replay)| replay).sum();
+        (resets, Some(held).filter(|it| it.messages > 0))
+    }
+
     /// Ends the entries whose consumers have moved since they were set. A broker ignores commits until then.
     pub fn forget_moved(&mut self, present: &Offsets) {
         for (entry, queues) in &mut self.ceilings {
@@ -210,6 +272,19 @@ mod tests {
         let mut rewind = order(0, lowest(&table("T@g", 5), &table("T@h", 5)));
         rewind.forget_moved(&lowest(&table("T@g", 5), &table("T@h", 6)));
         assert_eq!(rewind.ceilings, table("T@g", 5));
+    }
+
+    #[test]
+    fn a_late_rewind_moves_only_a_consumer_that_has_not_read_on() {
+        let late = |ceiling, stored| {
+            let forks = [(("T".to_owned(), 0), 40)].into();
+            let (resets, held) = order(0, table("T@g", ceiling)).late_resets(&table("T@g", stored), &forks);
+            (resets.first().map(|it| it.offset), held.map(|it| it.messages))
+        };
+        assert_eq!(
+            [late(56, 56), late(56, 5040), late(10, 30), late(56, 0)],
+            [(Some(40), None), (None, Some(5000)), (None, None), (None, None)]
+        );
     }
 
     proptest! {

@@ -13,6 +13,7 @@ mod promotion;
 mod silent_host;
 
 use crate::{
+    admission::finding::{QUEUES_IN_DOUBT, REWIND_HELD},
     health::{
         self,
         advice::named,
@@ -167,7 +168,9 @@ fn of_instance(host: &HostName, it: &InstanceReport, points: &mut Vec<Point>) {
         |weight, cause: &Cause, since| points.push(Point::new(weight, Some(host), Some(&it.instance), cause, since));
     it.reasons.iter().for_each(|cause| put(weight, cause, it.state_since));
     let own = it.warnings.iter().filter(|cause| backlogs::group_of(cause).is_none());
-    own.for_each(|cause| put(Weight::Notice, cause, None));
+    // Messages wait for a person's decision, so that person must be notified.
+    let asks = |cause| REWIND_HELD.is(cause) || QUEUES_IN_DOUBT.is(cause);
+    own.for_each(|cause| put(if asks(cause) { Weight::Wrong } else { Weight::Notice }, cause, None));
     match &it.rollout {
         Some(turn) => {
             let waits = turn.waits.clone().unwrap_or_else(|| cause("in-flight", "", ""));

@@ -97,6 +97,26 @@ where
 }
 
 impl LocalLog {
+    /// Returns when the first message from the boundary `from` on was stored.
+    ///
+    /// # Errors
+    /// The log cannot be read.
+    pub async fn first_time(&self, from: u64) -> Result<Option<Timestamp>, LogError> {
+        self.with(move |files| {
+            let mut at = from;
+            while at < u64::MAX {
+                let (entries, next) = read(files, at..u64::MAX)?;
+                // A placeholder has the time 0.
+                if let Some(first) = entries.iter().find(|it| it.stored_at.0 > 0) {
+                    return Ok(Some(first.stored_at));
+                }
+                at = next;
+            }
+            Ok(None)
+        })
+        .await
+    }
+
     /// Returns the queue offset of each queue's first message from the boundary `from` on.
     ///
     /// # Errors

@@ -40,6 +40,10 @@ meanings! {
         "A slave's disk has no room for a second store. Its resync compares each file with the master's, and keeps the equal ones." => "从节点的磁盘放不下第二个存储。重新复制时会把每个文件与主节点的比较，并保留相同的文件。",
         "The slave is stopped meanwhile, so new messages exist on one host only." => "这期间从节点处于停止状态，所以新消息只在一台主机上。",
         "Wait." => "等待。";
+    "rewind-held":
+        "A master served for more than five minutes after a possible fork of its log, before an agent could move its consumers back." => "主节点的日志可能分叉之后，在 agent 能退回消费者之前，它已经服务了五分钟以上。",
+        "Consumers may have skipped the first messages after the fork. A rewind delivers all that they have read since again." => "消费者可能跳过了分叉之后最初的消息。退回会把它们此后读过的全部消息再投递一次。",
+        "Run `rocketmq-agent rewind INSTANCE` on that host before these messages expire. It shows the counts and asks; `--dismiss` leaves the consumers." => "在这些消息过期之前，在那台主机上运行 `rocketmq-agent rewind INSTANCE`。它会显示数量并询问；`--dismiss` 让消费者保持不变。";
     "queues-differ":
         "The same queue offset gives different messages on a slave and its master, for example after a topic was deleted and made again." => "同一个队列位点在从节点和主节点上给出不同的消息，例如在主题被删除又重建之后。",
         "If the master were lost now, consumers of these topics could miss messages." => "如果主节点现在丢失，这些主题的消费者可能漏掉消息。",

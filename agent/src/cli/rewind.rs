@@ -1,0 +1,76 @@
+//! `rewind`: decides about a rewind of consumers that came too late for the agent to carry out unasked.
+
+use super::{audited::Audited, exit_code, language::say, operation::Planned};
+use crate::{
+    config::{inventory::Inventory, settings::Settings},
+    converge::rewind::reset,
+    host::clock,
+    rocketmq::unread,
+    store::rewind,
+};
+use anyhow::Context;
+use rocketmq_agent_domain::vocabulary::InstanceName;
+use std::process::ExitCode;
+
+#[derive(Debug, clap::Args)]
+pub(super) struct Rewind {
+    #[arg(help = help!("The broker of this host that reports rewind-held, such as broker-a", "这台主机上报告 rewind-held 的 broker，例如 broker-a"))]
+    instance: InstanceName,
+    #[arg(long, help = help!("Leave the consumers where they are, and end the warning", "让消费者保持不变，并结束这个警告"))]
+    dismiss: bool,
+    #[command(flatten)]
+    how: Planned,
+}
+
+impl Rewind {
+    pub(super) async fn run(self, settings: Settings) -> anyhow::Result<ExitCode> {
+        let (name, inventory) = (&self.instance, Inventory::applied(&settings)?);
+        let found = inventory.as_ref().and_then(|all| Some((&all.cluster, all.desired.instance(name)?)));
+        let (cluster, instance) =
+            found.with_context(|| text!("this host has no instance {name}", "这台主机没有实例 {name}"))?;
+        let note = rewind::held(&instance.launch);
+        let Some((held, broker)) = note.read()?.zip(instance.broker.as_ref()) else {
+            say(text!(
+                "no rewind of {name} waits for a decision on this host",
+                "这台主机上没有等待决定的 {name} 的退回"
+            ))?;
+            return Ok(exit_code::code(exit_code::OK));
+        };
+        let master = unread::master(&broker.group, &cluster.topology, &cluster.placement).await?;
+        let (all, time) = (held.resets(&master.consumer_offsets().await?), clock::in_words(held.at));
+        let groups = || all.chunk_by(|one, other| one.0.entry() == other.0.entry());
+        for queues in groups() {
+            let (group, topic, count) =
+                (&queues[0].0.group, &queues[0].0.topic, queues.iter().map(|it| it.1).sum::<u64>());
+            say(text!(
+                "{group} has passed {count} messages of {topic} since {time}",
+                "自 {time} 以来，{group} 越过了 {topic} 的 {count} 条消息"
+            ))?;
+        }
+        say(match self.dismiss {
+            true => text!(
+                "the consumers stay: messages that they have skipped are never delivered",
+                "消费者保持不变：它们跳过的消息不会再投递"
+            ),
+            false => text!(
+                "the consumers go back, and get all of these messages again",
+                "消费者会退回，并再次收到所有这些消息"
+            ),
+        })?;
+        if let Some(code) = self.how.ends_here()? {
+            return Ok(code);
+        }
+        Audited::begins(
+            &settings,
+            if self.dismiss { "rewind --dismiss" } else { "rewind" },
+            name.to_string(),
+            &self.how.message,
+        );
+        let resets_itself = master.config().await?.get("useServerSideResetOffset").is_some_and(|it| it == "true");
+        for queues in groups().filter(|_| !self.dismiss) {
+            reset(&master, resets_itself, &Vec::from_iter(queues.iter().map(|it| it.0.clone())), held.at).await?;
+        }
+        note.remove()?;
+        Ok(exit_code::code(exit_code::OK))
+    }
+}
