@@ -20,19 +20,22 @@ use std::{
 
 /// The key's unit is milliseconds since 1970; the default is 0.
 pub const KEY: OnlineKey = OnlineKey::StartAcceptSendRequestTimeStamp;
-/// Sends resume only when the used part is this much below the limit.
-const ROOM: f64 = 0.01;
-/// On 4.x this option can raise the limit (`CleanCommitLogService`, 4.5.2-4.9.7).
-const OPTION: &str = "-Drocketmq.broker.diskSpaceWarningLevelRatio=";
+/// RocketMQ accepts sends again only from this used part down (`CleanCommitLogService.isSpaceToDelete`, 4.7.0-5.5.0).
+const RESUMES: f64 = 0.85;
+/// On 4.x these options can raise both limits (`CleanCommitLogService`, 4.5.2-4.9.7).
+const OPTIONS: [&str; 2] =
+    ["-Drocketmq.broker.diskSpaceWarningLevelRatio=", "-Drocketmq.broker.diskSpaceCleanForciblyRatio="];
 
 /// Returns whether the agent must hold back sends from an instance. `used` is the used part of its disk. `before` says
 /// whether sends are held back now, and is called only if that matters. An unknown value changes nothing, and neither
 /// does a key that the cluster file sets.
 pub fn is_due(instance: &Instance, used: Option<f64>, before: impl FnOnce() -> bool) -> bool {
     let (Some(broker), Some(used)) = (&instance.broker, used) else { return before() };
-    let set = instance.launch.arguments.iter().rev().find_map(|it| it.strip_prefix(OPTION)?.parse().ok());
-    let full = set.filter(|_| !instance.version.is_5()).map_or(DISK_REFUSES, |set: f64| set.max(DISK_REFUSES));
-    !broker.config.contains_key(KEY.name()) && (used > full || used > full - ROOM && before())
+    let [full, resumes] = [(OPTIONS[0], DISK_REFUSES), (OPTIONS[1], RESUMES)].map(|(option, default)| {
+        let set = instance.launch.arguments.iter().rev().find_map(|it| it.strip_prefix(option)?.parse().ok());
+        set.filter(|_| !instance.version.is_5()).map_or(default, |set: f64| set.max(default))
+    });
+    !broker.config.contains_key(KEY.name()) && (used > full || used > resumes && before())
 }
 
 /// Returns whether a broker.conf, or a broker's reported configuration, shows that the agent holds back sends.
@@ -120,8 +123,8 @@ mod tests {
         let host = host("5.5.0", "");
         assert!(!due(&host, false, Some(0.90)));
         assert!(due(&host, false, Some(0.9001)));
-        assert!(due(&host, true, Some(0.8901)));
-        assert!(!due(&host, true, Some(0.89)));
+        assert!(due(&host, true, Some(0.8501)));
+        assert!(!due(&host, true, Some(0.85)));
         assert!(!due(&host, false, Some(0.8901)));
     }
 

@@ -243,7 +243,7 @@ meanings! {
     "sends-held":
         "The agent fences a broker whose disk is more than 90 % full (startAcceptSendRequestTimeStamp): it accepts no sends." => "磁盘使用超过 90% 的 broker，agent 不让它接收发送（startAcceptSendRequestTimeStamp）。",
         "RocketMQ itself refuses sends only after its first minute. Until then it acknowledges messages that it cannot write." => "RocketMQ 启动一分钟之后才会拒绝发送；在那之前，写不下的消息它也会确认。",
-        "Free space. Below 89 % the agent lets the broker accept messages again, without a restart." => "腾出空间：低于 89% 时 agent 会让它重新接收消息，不用重启。";
+        "Free space. Below 85 % the agent lets the broker accept messages again, without a restart." => "腾出空间：低于 85% 时 agent 会让它重新接收消息，不用重启。";
     "slave-ahead":
         "The slave has more messages than its master." => "从节点的内容比主节点多。",
         "The master lost the end of its log, usually in a power failure. Acknowledged messages may exist only on the slave." => "主节点丢了日志的末尾，多半是因为断电；已确认的消息可能只在从节点上。",
