@@ -92,6 +92,15 @@ impl Succession<'_> {
         Ok(in_words(backlogs(&gone, &offsets)))
     }
 
+    /// Counts the master's pending timers; `None` if there are none.
+    ///
+    /// # Errors
+    /// The master does not answer.
+    pub async fn timers(self) -> anyhow::Result<Option<Text>> {
+        let count = backlog::timers(&self.members().await?.0.runtime_info().await?);
+        Ok((count > 0).then(|| Text::of(&count)))
+    }
+
     /// Returns whether the heir keeps its queues in a form that the agents repair.
     pub async fn has_plain_queues(self) -> bool {
         let Ok(heir) = self.member(&self.next.1) else { return false };

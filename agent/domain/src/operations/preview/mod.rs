@@ -64,6 +64,8 @@ pub enum Count {
     Numbering,
     /// The messages between consumers and the heir's first one.
     Skipped,
+    /// The pending timers of the master.
+    Timers,
 }
 
 #[derive(Debug, Clone, Default)]
