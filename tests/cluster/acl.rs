@@ -236,7 +236,6 @@ pub fn a_slave_that_starts_on_an_empty_store_gets_the_users_of_the_others(lab: &
         kill_9(pid);
         until(LONG, "the slave has ended", || !is_running(pid));
         fs::remove_dir_all(folder.join("store")).unwrap();
-        fs::remove_file(folder.join("store-owner.json")).unwrap();
     });
     until_user(lab, slave, &key);
 }

@@ -15,7 +15,7 @@ use rocketmq_agent_domain::{
         start::{Consumers, Grant, RewindOrder},
     },
     desired::{Instance, send_fence},
-    rocketmq::properties,
+    rocketmq::{acl::Generation, properties},
     vocabulary::{InstanceName, Role},
 };
 use tokio::time::sleep;
@@ -83,7 +83,10 @@ impl Seeker<'_> {
         match grant.consumers {
             Consumers::Stay => {}
             Consumers::GoBack(order) => self.order_rewind(order, of_slaves)?,
-            Consumers::FollowMaster => rewind::note(launch).remove()?,
+            Consumers::FollowMaster => {
+                rewind::note(launch).remove()?;
+                self.ask_for_users()?;
+            }
         }
         if !grant.unheard.is_empty() {
             let mut all = branches::of(launch)?;
@@ -94,6 +97,16 @@ impl Seeker<'_> {
             mark::join(launch, self.store, timeline, is_master.then(clock::now))?;
         }
         self.admission.begins_at(self.name(), end)
+    }
+
+    /// RocketMQ replicates no users. Without those of the others, a new copy would get the declared ones anew, without
+    /// what a person has disabled or denied.
+    fn ask_for_users(&self) -> anyhow::Result<()> {
+        let has_users = self.inventory.desired.acl.as_ref().is_some_and(|acl| acl.generation == Generation::Two);
+        if has_users && !self.in_store(|store| store.root.join("config/users").exists())? {
+            files::write_file(&mark::newcomer(self.launch), b"", 0o640, None)?;
+        }
+        Ok(())
     }
 
     pub(super) fn order_rewind(&self, order: RewindOrder, of_slaves: Option<Offsets>) -> anyhow::Result<()> {

@@ -83,6 +83,11 @@ pub fn of_slave(launch: &Launch) -> (Option<u64>, Option<Timestamp>) {
     mark.map_or((None, None), |mark| (Some(mark.timeline), mark.in_sync_at))
 }
 
+/// Returns the file that exists until a broker on a new store has the users, and a master the topics, of the others.
+pub fn newcomer(launch: &Launch) -> PathBuf {
+    launch.directory.join("new-master")
+}
+
 /// Returns the note of when a slave last set its store aside.
 pub fn resync(launch: &Launch) -> Note<Timestamp> {
     Note::new(&launch.directory, "resynced")

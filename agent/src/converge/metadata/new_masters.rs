@@ -16,13 +16,13 @@ use crate::{
     store::mark,
 };
 use rocketmq_agent_domain::{
-    desired::{Desired, ExpectedBroker, Instance, launch::Launch},
+    desired::{Desired, ExpectedBroker, Instance},
     health::drained::could_serve,
     placement::MASTER_ID,
     rocketmq::acl::{Acl, Generation},
     vocabulary::{BrokerName, Role},
 };
-use std::{fs, path::PathBuf};
+use std::fs;
 use tracing::{debug, info};
 
 /// Notes that a broker starts on a store for the first time. The note stays until the broker has what others have.
@@ -35,13 +35,13 @@ pub fn note(instance: &Instance, is_empty: bool, acl: Option<&Acl>) -> Result<()
     if !is_empty || launch.role == Role::Slave && !has_users(acl) {
         return Ok(());
     }
-    files::write_file(&path(launch), b"", 0o640, None)
+    files::write_file(&mark::newcomer(launch), b"", 0o640, None)
 }
 
 /// Returns whether a master must accept no sends yet. Its file needs the fence before its first start.
 pub fn is_fenced(instance: &Instance) -> bool {
     let (launch, joins) = (&instance.launch, instance.broker.as_ref().is_some_and(|it| !it.topics_from.is_empty()));
-    joins && launch.role == Role::Master && (path(launch).exists() || !mark::exists(launch))
+    joins && launch.role == Role::Master && (mark::newcomer(launch).exists() || !mark::exists(launch))
 }
 
 /// Whether each broker keeps its own users.
@@ -49,14 +49,12 @@ fn has_users(acl: Option<&Acl>) -> bool {
     acl.is_some_and(|acl| acl.generation == Generation::Two)
 }
 
-fn path(launch: &Launch) -> PathBuf {
-    launch.directory.join("new-master")
-}
-
 /// Gives a new broker the users of the other brokers that answer, before the cluster file adds to them: the file need
 /// not state their limits. Returns false if it is new and none answers.
 pub(super) async fn has_users_of_others(client: &Client, desired: &Desired, instance: &Instance) -> bool {
-    let Some(broker) = instance.broker.as_ref().filter(|_| path(&instance.launch).exists()) else { return true };
+    let Some(broker) = instance.broker.as_ref().filter(|_| mark::newcomer(&instance.launch).exists()) else {
+        return true;
+    };
     let own = Broker::new(client, instance.address.to_string(), TIMEOUT);
     let (mut is_alone, mut has_them) = (true, false);
     for (_, other) in desired.brokers.iter().filter(|(_, it)| it.client_address != broker.client_address) {
@@ -69,7 +67,7 @@ pub(super) async fn has_users_of_others(client: &Client, desired: &Desired, inst
 }
 
 pub(super) async fn converge(jvm: &Jvm, desired: &Desired, instance: &Instance) {
-    let (name, note) = (&jvm.name, path(&instance.launch));
+    let (name, note) = (&jvm.name, mark::newcomer(&instance.launch));
     // With a topic come sends. They would time out until a slave replicates.
     let Some(broker) = instance.broker.as_ref().filter(|_| note.exists() && jvm.is_reported(could_serve)) else {
         return;
