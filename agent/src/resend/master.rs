@@ -36,6 +36,23 @@ pub(super) async fn destination(broker: &Broker, group: &BrokerName) -> Result<D
 }
 
 fn topic(config: &TopicConfig) -> Topic {
-    let is_fifo = config.attributes.get("message.type").is_some_and(|kind| kind == "FIFO");
+    let has = |key: &str, value: &str| config.attributes.get(key).is_some_and(|it| it == value);
+    // A lite topic is consumed in order, and compaction keeps the last value of a key.
+    let is_fifo = has("message.type", "FIFO") || has("message.type", "LITE") || has("cleanup.policy", "COMPACTION");
     Topic { queues: config.write_queue_nums.min(config.read_queue_nums), is_ordered: config.order || is_fifo }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_order_of_lite_and_compacted_topics_matters() {
+        let is_ordered = |(key, value): (&str, &str)| {
+            topic(&TopicConfig { attributes: [(key.to_owned(), value.to_owned())].into(), ..TopicConfig::new("T", 1) })
+                .is_ordered
+        };
+        let all = [("message.type", "LITE"), ("cleanup.policy", "COMPACTION"), ("message.type", "NORMAL")];
+        assert_eq!(all.map(is_ordered), [true, true, false]);
+    }
 }
