@@ -1,6 +1,8 @@
 //! Finds a delay level that a master has stopped delivering. Each level is one chain of tasks, and an OutOfMemoryError ends
 //! it without a line in any log (4.9.4 `ScheduleMessageService`). Retries of push consumers use these levels too.
 
+pub use crate::rocketmq::timers::delay_levels;
+
 use super::{Findings, facts::BrokerFacts, finding};
 use crate::vocabulary::InstanceName;
 use std::{collections::BTreeMap, ops::Range, time::Duration};
@@ -9,16 +11,6 @@ use std::{collections::BTreeMap, ops::Range, time::Duration};
 pub const KEY: &str = "messageDelayLevel";
 /// Delayed messages are normally 100 ms late.
 const LIMIT: Duration = Duration::from_secs(60);
-
-/// Parses `messageDelayLevel`, such as `1s 5s 2h`. Returns no level if one is wrong.
-pub fn delay_levels(text: &str) -> Vec<Duration> {
-    let level = |word: &str| {
-        let units = [('s', 1), ('m', 60), ('h', 3600), ('d', 86_400)];
-        let (number, unit) = units.into_iter().find_map(|(name, unit)| Some((word.strip_suffix(name)?, unit)))?;
-        Some(Duration::from_secs(number.parse::<u64>().ok()?.checked_mul(unit)?))
-    };
-    text.split_whitespace().map(level).collect::<Option<_>>().unwrap_or_default()
-}
 
 /// The messages that wait in one delay level.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]

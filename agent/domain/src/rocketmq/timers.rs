@@ -126,3 +126,13 @@ impl Repair {
         self.slots
     }
 }
+
+/// Parses `messageDelayLevel`, such as `1s 5s 2h`. Returns no level if one is wrong.
+pub fn delay_levels(text: &str) -> Vec<std::time::Duration> {
+    let level = |word: &str| {
+        let units = [('s', 1), ('m', 60), ('h', 3600), ('d', 86_400)];
+        let (number, unit) = units.into_iter().find_map(|(name, unit)| Some((word.strip_suffix(name)?, unit)))?;
+        Some(std::time::Duration::from_secs(number.parse::<u64>().ok()?.checked_mul(unit)?))
+    };
+    text.split_whitespace().map(level).collect::<Option<_>>().unwrap_or_default()
+}

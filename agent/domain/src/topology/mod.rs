@@ -20,6 +20,7 @@ mod mode;
 mod namesrvs;
 mod options;
 mod pairs;
+mod promises;
 mod properties;
 mod read;
 pub mod schema;

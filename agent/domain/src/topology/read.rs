@@ -2,7 +2,7 @@
 
 use super::{
     Index, Mode, Topology, acl, acting, checks::judge_layout, clients, effects, elected, faults, groups, hosts, layers,
-    lookalikes, metrics, namesrvs, services, settings, slaves, source, spellings, tls, topics, voters,
+    lookalikes, metrics, namesrvs, promises, services, settings, slaves, source, spellings, tls, topics, voters,
 };
 use crate::{
     cluster_file::{
@@ -80,6 +80,7 @@ fn read_topology(file: &ClusterFile, problems: &mut Problems<'_>) -> Option<Topo
     lookalikes::judge(file, problems);
     clients::judge(file, mode, problems);
     mode.zip(version).into_iter().for_each(|(mode, version)| effects::judge(file, mode, version, problems));
+    mode.zip(version).into_iter().for_each(|(mode, version)| promises::judge(file, mode, version, problems));
     let hangs = judge_hangs(file, problems);
     let acting = acting::read_acting(file, mode, version, &hosts, problems);
     Some(Topology {

@@ -129,6 +129,10 @@ meanings! {
         "Upgrade the agent, or try the release on a test cluster first." => "升级 agent，或先在测试集群上试用这个版本。";
     "no-broker-host":
         "A group is placed on a host that is not in broker.hosts." => "某个组要放在不属于 broker.hosts 的主机上。";
+    "ends-promise":
+        "A key of the brokers ends one of the agent's promises." => "broker 的一个键使 agent 的某项承诺失效。",
+        "Messages can be lost, skipped or repeated in the case that the warning names." => "在警告所说的情况下，消息可能丢失、被跳过或重复。",
+        "Remove or correct it, unless you accept that. `rocketmq-agent check` shows the line." => "去掉或改正它，除非你接受这一点。`rocketmq-agent check` 会指出是哪一行。";
     "no-effect":
         "A setting has no effect in this release or mode, or less than it says." => "一个设置在这个版本或模式下不起作用，或作用没有写的那么大。",
         "The cluster does not behave as the file says, and RocketMQ reports that nowhere." => "集群的行为与文件所写的不同，而 RocketMQ 不会报告。",

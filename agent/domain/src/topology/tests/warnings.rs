@@ -52,3 +52,15 @@ fn a_build_with_a_suffix_is_the_release_with_its_numbers() {
     assert_eq!(warned(&FILE.replace("5.5.0", "5.5.0-SNAPSHOT")), ["own-build"]);
     assert_eq!(warned(&FILE.replace("5.5.0", "v5.5.0")), [""; 0]);
 }
+
+#[test]
+fn a_retention_shorter_than_a_delay_ends_a_promise() {
+    for line in
+        ["config.fileReservedTime = 24", "config.messageDelayLevel = \"1s 7d\"", "config.forceVerifyPropCRC = true"]
+    {
+        assert!(warned(&with(line)).contains(&"ends-promise"), "{line}");
+    }
+    for line in ["config.fileReservedTime = 48", "config = { fileReservedTime = 24, timerMaxDelaySec = 86400 }"] {
+        assert_eq!(warned(&with(line)), [""; 0]);
+    }
+}

@@ -1,0 +1,84 @@
+//! Warns of keys that RocketMQ follows, and that end one of the agent's promises.
+
+use super::Mode;
+use crate::{
+    cluster_file::{ClusterFile, JvmFile, problem::Problems},
+    language::Text,
+    rocketmq::timers::delay_levels,
+    vocabulary::Version,
+};
+
+const ID: &str = "ends-promise";
+const RETENTION: &str = "fileReservedTime";
+const HOUR: u64 = 3600;
+
+pub(super) fn judge(file: &ClusterFile, mode: Mode, version: Version, problems: &mut Problems<'_>) {
+    for broker in file.brokers() {
+        for layer in [&broker.jvm, &broker.master, &broker.slave] {
+            for (key, it) in &layer.config {
+                if let Some(what) = ended(key, &it.value, mode.has_slaves() || mode.is_elected()) {
+                    let fix = text!("remove it, unless you accept that", "去掉它，除非你接受这一点");
+                    problems.warn(it.at, ID, format!("{}.config.{key}", layer.path), what, fix);
+                }
+            }
+            judge_retention([layer, &broker.jvm, &file.broker.jvm], version, problems);
+        }
+    }
+}
+
+/// Returns the promise that a value ends.
+fn ended(key: &str, value: &str, has_copies: bool) -> Option<Text> {
+    Some(match (key, value) {
+        ("forceVerifyPropCRC", "true") => text!(
+            "at a damaged message that no copy repairs, the broker drops all later messages",
+            "遇到没有副本可以修复的损坏消息时，broker 会丢弃其后的全部消息"
+        ),
+        _ if !has_copies => return None,
+        ("enableLmq" | "useSeparateStorePathForRocksdbCQ", "true") => text!(
+            "the agent cannot hand the consumer offsets over, so consumers can repeat or skip messages when a master changes or returns",
+            "agent 无法移交消费位点，所以主节点更换或恢复时，消费者可能重复或跳过消息"
+        ),
+        ("popConsumerKVServiceEnable", "true") => text!(
+            "a new master never retries the POP messages that were not acknowledged",
+            "新的主节点不会重试没有确认的 POP 消息"
+        ),
+        ("enableConsumeQueueExt" | "rocksdbCQDoubleWriteEnable", "true") => {
+            text!("the agent cannot repair queues that differ between members", "agent 无法修复成员之间不同的队列")
+        }
+        ("storePathBrokerIdentity", _) => text!(
+            "the agent cannot recognise the member, so the controllers can elect one that lacks messages",
+            "agent 无法识别这个成员，所以 controller 可能选出缺少消息的成员"
+        ),
+        // `DefaultHAClient.READ_MAX_BUFFER_SIZE`, less the header of a batch.
+        ("haTransferBatchSize", size) if size.parse().is_ok_and(|size: u64| size > (4 << 20) - 12) => text!(
+            "a full batch does not fit a slave's buffer of 4 MiB, so a lagging slave never catches up",
+            "一整批数据放不进从节点 4 MiB 的缓冲区，所以落后的从节点永远赶不上"
+        ),
+        _ => return None,
+    })
+}
+
+/// A delayed message waits in the commit log, and a timer is stored again after each roll window. `layers` has the
+/// judged one first, then those that it inherits from.
+fn judge_retention(layers: [&JvmFile; 3], version: Version, problems: &mut Problems<'_>) {
+    let keys = [RETENTION, "messageDelayLevel", "timerMaxDelaySec", "timerRollWindowSlot"];
+    let Some((key, own)) = keys.into_iter().find_map(|key| Some((key, layers[0].config.get(key)?))) else { return };
+    let value = |key: &str| layers.iter().find_map(|it| it.config.get(key)).map(|it| it.value.as_str());
+    let number = |key, default: u64| value(key).and_then(|it| it.parse().ok()).unwrap_or(default);
+    let level = delay_levels(value(keys[1]).unwrap_or("2h")).into_iter().max().unwrap_or_default().as_secs();
+    let window = number(keys[3], 48 * HOUR).saturating_mul(number("timerPrecisionMs", 1000)) / 1000;
+    let has_timers = version.is_5() && value("timerWheelEnable") != Some("false");
+    let longest = level.max(if has_timers { window.min(number(keys[2], 72 * HOUR)) } else { 0 }).div_ceil(HOUR);
+    let kept = number(RETENTION, 72);
+    if kept < longest {
+        let what = text!(
+            "messages expire after {kept} hours, but a delayed one can wait in the log for {longest}: it is then never delivered",
+            "消息在 {kept} 小时后过期，但延迟消息可能在日志里等待 {longest} 小时：那时它永远不会被投递"
+        );
+        let fix = text!(
+            "set {RETENTION} to {longest} or more, or allow no longer delay in messageDelayLevel and, on 5.x, timerMaxDelaySec",
+            "把 {RETENTION} 设为至少 {longest}，或者在 messageDelayLevel 和 5.x 的 timerMaxDelaySec 中不允许更长的延迟"
+        );
+        problems.warn(own.at, ID, format!("{}.config.{key}", layers[0].path), what, fix);
+    }
+}
