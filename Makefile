@@ -185,18 +185,11 @@ target/packages/%/built:
 	mv $(@D)/tree/target/packages/*.deb $(@D)
 	rm -rf $(@D)/tree && touch $@
 
-more: hosts-tools released arm64 $(MORE_CLIENTS) $(GO_CLIENT) ## Clusters and hosts that take too long for `make test`: more releases, modes, distributions, slow stories
+more: hosts-tools released $(MORE_CLIENTS) $(GO_CLIENT) ## What takes too long for `make test`; PARTS="starts aged" chooses from tests/more/parts.txt
 	@tests/setup.sh java8 repositories
 	tests/hosts/roots.sh
 	tests/hosts/repositories.sh
-	@$(MAKE) --no-print-directory page
-	cargo test --test cluster -- --more $(if $(RESUME),--resume)
-	tests/hosts/run.sh --more $(if $(RESUME),--resume)
-	for name in elected unwatched clocks convert; do \
-		MODE=witness SHRINK=0 SCHEDULE=tests/hosts/campaign/$$name.schedule tests/hosts/run.sh --campaign; done
-	MODE=single SHRINK=0 SCHEDULE=tests/hosts/campaign/each.schedule tests/hosts/run.sh --campaign
-	SEED=1 SHRINK=0 SCHEDULE=tests/hosts/campaign/full-queues.schedule tests/hosts/run.sh --campaign
-	SEED=3 SHRINK=0 SCHEDULE=tests/hosts/campaign/de5c657e.schedule tests/hosts/run.sh --campaign
+	tests/more/run.py $(PARTS)
 
 soak: hosts-tools ## Losses of power at random moments under load, SOAK=50 of them; the same ones again: SEED=n
 	SOAK=$(or $(SOAK),50) tests/hosts/run.sh --soak $(if $(RESUME),--resume)
@@ -230,6 +223,7 @@ test: ## A claim of every kind, quick things first; what CI runs
 	@$(MAKE) --no-print-directory --jobs=2 tests-built real-things
 	@$(MAKE) --no-print-directory quick
 	@$(MAKE) --no-print-directory as-root
+	tests/more/run.py --check
 	@$(MAKE) --no-print-directory --jobs=2 sources monitoring hosts-tools
 	@$(MAKE) --no-print-directory --keep-going --jobs=2 $(CLAIMS)
 

@@ -137,6 +137,7 @@ pub fn a_changed_file_is_rolled_out_in_order_under_load_and_nothing_is_lost(lab:
     let mut lent = BTreeSet::new();
     let moved = follow(lab, |hosts| {
         for (host, it) in hosts.iter().flat_map(|host| host.instances.iter().map(move |it| (&host.host, it))) {
+            assert_ne!(it.sync_lowered, Some(true), "a slave that restarts in its turn is not gone");
             if it.rollout.as_ref().is_some_and(|turn| (turn.verb, turn.phase) == (Verb::Lend, Phase::Drained)) {
                 assert!(it.reasons.iter().all(|cause| cause.id != "read-only"), "{it:?}");
                 lent.insert(format!("{host}/{}", it.instance));
@@ -149,10 +150,6 @@ pub fn a_changed_file_is_rolled_out_in_order_under_load_and_nothing_is_lost(lab:
         assert!(report.instances.iter().all(|it| !it.role.is_broker() || it.version.as_deref() == Some("V5_5_1")));
     }
     assert_eq!(lent.iter().map(String::as_str).collect::<Vec<_>>(), ["vm1/broker-a", "vm2/broker-b"]);
-    for agent in &lab.agents {
-        let log = fs::read_to_string(agent.config.with_file_name("agent.log")).unwrap();
-        assert!(!log.contains("acknowledged without its slave"), "a slave that restarts in its turn is not gone");
-    }
     sender.until_acknowledged(20);
     let lines = fs::read_to_string(lab.dir.join("rolled.log")).unwrap();
     let mut kinds: BTreeMap<&str, usize> = BTreeMap::new();

@@ -1,4 +1,4 @@
-//! Tests the upgrade of a cluster that a released package has set up. Its brokers were started with ASYNC_FLUSH.
+//! Tests the upgrade of a cluster that a released package has set up. de5c657e started its brokers with ASYNC_FLUSH.
 
 use crate::{
     commit_logs::{GROUPS, all_logs_agree},
@@ -22,15 +22,7 @@ pub fn a_cluster_of_de5c657e_is_upgraded_under_load_and_no_broker_restarts(lab: 
     assert!(!before.1.is_empty(), "no message was set aside");
     // de5c657e reports only the timelines of slaves.
     assert_eq!(timelines(lab), [None, None, Some(1), Some(2)]);
-    for vm in &lab.vms {
-        vm.copy_in(&package(), "root/rocketmq-agent.deb");
-        vm.ok(&["dpkg", "-i", "/root/rocketmq-agent.deb"]);
-        lab.until_ready();
-        GROUPS.iter().for_each(|group| clients.until_acknowledged_by(group, 200));
-    }
-    never(Duration::from_secs(30), "the cluster is not ready", || !lab.cluster("vm1").is_ok_and(|it| it.ready));
-    let verdict = clients.all_is_delivered(lab);
-    assert!(verdict.failed.is_empty(), "{:?}", verdict.failed);
+    upgrade(lab, &mut clients);
     assert_eq!((lab.pids(), set_aside(lab)), before);
     assert_eq!(timelines(lab), [None, Some(2), Some(1), Some(2)]);
     lab.until_reason("vm2", GROUPS[1], "tail-set-aside");
@@ -44,6 +36,25 @@ pub fn a_cluster_of_de5c657e_is_upgraded_under_load_and_no_broker_restarts(lab: 
     assert!(!restarted.restart_pending && restarted.warnings.iter().all(|it| it.id != "flush-exposed"));
     clients.all_is_delivered(lab);
     all_logs_agree(lab);
+}
+
+pub fn an_upgrade_under_load_restarts_no_broker_and_fails_no_send(lab: &mut Lab) {
+    let (mut clients, pids) = (Workload::start(lab, "released"), lab.pids());
+    upgrade(lab, &mut clients);
+    assert_eq!(lab.pids(), pids);
+    assert!(MEMBERS.iter().all(|(host, group)| !lab.instance(host, group).unwrap().restart_pending));
+}
+
+fn upgrade(lab: &Lab, clients: &mut Workload) {
+    for vm in &lab.vms {
+        vm.copy_in(&package(), "root/rocketmq-agent.deb");
+        vm.ok(&["dpkg", "-i", "/root/rocketmq-agent.deb"]);
+        lab.until_ready();
+        GROUPS.iter().for_each(|group| clients.until_acknowledged_by(group, 200));
+    }
+    never(Duration::from_secs(30), "the cluster is not ready", || !lab.cluster("vm1").is_ok_and(|it| it.ready));
+    let verdict = clients.all_is_delivered(lab);
+    assert!(verdict.failed.is_empty(), "{:?}", verdict.failed);
 }
 
 fn says_that_its_brokers_are_exposed(lab: &Lab) {

@@ -117,6 +117,11 @@ pub fn of_members() -> Vec<Suite<Lab>> {
             Lab::new("bookworm", "5.5.0", "2m-2s-sync", &["vm1", "vm2"]).of_release("de5c657e"),
             released::a_cluster_of_de5c657e_is_upgraded_under_load_and_no_broker_restarts,
         ),
+        suite!(
+            "from-42e761c6",
+            readme().of_release("42e761c6"),
+            released::an_upgrade_under_load_restarts_no_broker_and_fails_no_send
+        ),
     ]
 }
 
