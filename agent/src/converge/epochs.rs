@@ -5,7 +5,7 @@ use super::{Goal, Jvm, TIMEOUT, lease};
 use crate::{
     host::clock,
     rocketmq::remoting::RemotingError,
-    store::{notes::Note, rewind},
+    store::{commit_log::LocalLog, notes::Note, rewind},
 };
 use rocketmq_agent_domain::{
     admission::{
@@ -13,7 +13,7 @@ use rocketmq_agent_domain::{
         rewind::Rewind,
     },
     desired::Instance,
-    vocabulary::{Fact, Role},
+    vocabulary::{Fact, Role, Timestamp},
 };
 use tracing::error;
 
@@ -47,12 +47,19 @@ async fn note(jvm: &Jvm, goal: &Goal, instance: &Instance, epochs: &[Epoch], is_
     match noted.and_then(|noted| fork_since(noted, epochs)) {
         Some(_) if is_master && !is_elected(jvm, goal, instance).await => return Ok(()),
         Some(fork) if is_master => {
-            rewind::order(&instance.launch, Rewind { is_unfenced: true, ..Rewind::to(fork.max(start), clock::now()) })?;
+            let (fork, now) = (fork.max(start), clock::now());
+            let at = first_time(jvm, instance, fork).await.map_or(now, |first| first.min(now));
+            rewind::order(&instance.launch, Rewind { is_unfenced: true, ..Rewind::to(fork, at) })?;
         }
         Some(_) if !has_watched_master(jvm).await => return Ok(()),
         _ => {}
     }
     Ok(note.write(last)?)
+}
+
+/// Returns when the first message after an election was stored. This agent may have been away since.
+async fn first_time(jvm: &Jvm, instance: &Instance, fork: u64) -> Option<Timestamp> {
+    LocalLog::new(instance.launch.store.as_ref()?.commit_log.clone(), jvm.inputs.account).first_time(fork).await.ok()?
 }
 
 async fn is_elected(jvm: &Jvm, goal: &Goal, instance: &Instance) -> bool {
