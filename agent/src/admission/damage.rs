@@ -2,12 +2,16 @@
 //! behind a broken message in its last files. So every start checks these files, even one that has a permit.
 //!
 //! A member with controllers also needs a new permit after a crash, because its group may have elected another master.
+//! So does a master with an open branch after any stop: consumers may have read its slave's branch meanwhile.
 
 use super::{Admission, PERMIT, seeker::Seeker};
 use crate::{
     host::{clock, unprivileged},
     scrub::Scrubber,
-    store::commit_log::{self, Bounds, Files},
+    store::{
+        branches,
+        commit_log::{self, Bounds, Files},
+    },
     supervise,
     sync::PairError,
 };
@@ -18,6 +22,7 @@ use rocketmq_agent_domain::{
 };
 use std::{
     fs,
+    path::Path,
     time::{Duration, Instant},
 };
 use tokio::time::sleep;
@@ -31,7 +36,11 @@ impl Admission {
     /// Returns the time of an instance's permit, if it is older than `age` and the log must be compared again.
     fn doubted(&self, name: &InstanceName, age: Duration) -> Option<Timestamp> {
         let written = self.written(name).filter(|it| clock::now().since(it.permit.at) >= age)?;
-        if written.abort.is_some_and(|file| unprivileged::run(self.account, || file.exists()).unwrap_or(false)) {
+        let has_branch =
+            |home: &Path| branches::note(home).read().is_ok_and(|all| all.is_some_and(|all| all.is_open()));
+        if written.home.as_deref().is_some_and(has_branch)
+            || written.abort.is_some_and(|file| unprivileged::run(self.account, || file.exists()).unwrap_or(false))
+        {
             return Some(written.permit.at);
         }
         let (log, bounds) = (written.commit_log?, Bounds { file_size: written.file_size, ..Bounds::default() });
@@ -43,7 +52,7 @@ impl Admission {
     /// Deletes the permit of a stopped instance whose log is in doubt, so that it is repaired and compared first.
     pub fn review(&self, name: &InstanceName) {
         if self.doubted(name, CHECKED).is_some() {
-            tracing::warn!(instance = %name, "{name}: its commit log is damaged or was not closed, and is compared before it starts");
+            tracing::warn!(instance = %name, "{name}: its commit log is damaged, open or on its own branch, and is compared before it starts");
             if let Err(error) = fs::remove_file(self.path(name, PERMIT)) {
                 tracing::warn!(instance = %name, "{name}: cannot delete its permit: {error}");
             }
@@ -117,5 +126,29 @@ impl Seeker<'_> {
             tracing::warn!(instance = %self.name(), "{}: {error:#}", self.name());
             false
         })
+    }
+}
+
+#[cfg(test)]
+#[allow(clippy::unwrap_used)]
+mod tests {
+    use super::*;
+    use crate::config::settings::Settings;
+    use rocketmq_agent_domain::admission::branch::Branches;
+
+    #[test]
+    fn a_master_with_an_open_branch_does_not_restart_on_its_old_permit() {
+        let (home, name) = (tempfile::tempdir().unwrap(), "broker-a".parse().unwrap());
+        let admission = Admission::embedded(&Settings { state_dir: home.path().to_owned(), ..Settings::default() });
+        let permit =
+            serde_json::json!({"at": 1, "partner": "vm2", "on": "alone", "boot": admission.boot, "home": home.path()});
+        admission.write(&admission.path(&name, PERMIT), &permit).unwrap();
+        admission.review(&name);
+        assert!(admission.permit(&name).is_some());
+        let mut all = Branches::default();
+        all.begin(1, 700, Timestamp(1), ["vm2".parse().unwrap()].into());
+        branches::note(home.path()).write(&all).unwrap();
+        admission.review(&name);
+        assert!(admission.permit(&name).is_none());
     }
 }

@@ -82,6 +82,9 @@ struct Written {
     /// The file that a crash leaves in the store of a member with controllers.
     #[serde(default)]
     abort: Option<PathBuf>,
+    /// The folder with the note of the instance's branches.
+    #[serde(default)]
+    home: Option<PathBuf>,
 }
 
 fn abort_of(launch: &Launch) -> Option<PathBuf> {
@@ -185,7 +188,14 @@ impl Admission {
             |log: &Path| unprivileged::run(self.account, || Files::open(log).ok()).ok()?.map(|it| it.file_size());
         let file_size = commit_log.as_deref().and_then(size);
         let abort = abort_of(launch);
-        let written = Written { permit, boot: self.boot.clone(), commit_log, file_size, abort };
+        let written = Written {
+            permit,
+            boot: self.boot.clone(),
+            commit_log,
+            file_size,
+            abort,
+            home: Some(launch.directory.clone()),
+        };
         self.write(&self.path(instance, PERMIT), &written)?;
         let _ = fs::remove_file(self.path(instance, PENDING));
         self.keep_store(instance);
@@ -273,11 +283,11 @@ impl Admission {
             // Its log was deleted while it ran, or it is to be resynced: it is compared at its next start.
             _ if self.is_to_resync(name) => Ok(()),
             Some(written) if self.is_void(name, &written) => Ok(()),
-            Some(Written { permit, commit_log, abort, .. }) => {
+            Some(Written { permit, commit_log, home, .. }) => {
                 revoked.remove(name);
                 // A new broker has its first log only after its start.
                 let has_new_log = commit_log.is_none() && self.log_of(launch).is_some();
-                let is_of_older_agent = abort.is_none() && abort_of(launch).is_some();
+                let is_of_older_agent = home.is_none();
                 // The permit keeps its time, because a new one would pass for a comparison after a crash.
                 if has_new_log || is_of_older_agent { self.record(launch, permit) } else { Ok(()) }
             }
