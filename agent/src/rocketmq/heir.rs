@@ -4,7 +4,7 @@ use super::{
     acl,
     backlog::{self, DELAYED, LEVELS, RETRY, REVIVE, TIMER},
     remoting::{Broker, RemotingError},
-    unread::{self, TIMEOUT, counted, queues_of, spans},
+    unread::{self, TIMEOUT, counted, queues_of, spans, sure_spans},
 };
 use crate::host::clock;
 use anyhow::Context;
@@ -72,7 +72,8 @@ impl Succession<'_> {
         }
         let mut all = spans(&master, queues_of(&master, &offsets).await?).await?;
         all.retain(|(topic, _), span| !span.is_empty() && !topic.starts_with(REVIVE));
-        let mut found = backlogs(&before_heir(&all, &spans(&heir, all.keys().cloned().collect()).await?), &offsets);
+        let mut found =
+            backlogs(&before_heir(&all, &sure_spans(&heir, all.keys().cloned().collect()).await?), &offsets);
         let (cluster, group) = (self.topology.name.as_str(), self.next.0.as_str());
         found.retain(|it| {
             it.group.is_some() || it.topic.starts_with(RETRY) || is_of_users(&it.topic, cluster, [group].into_iter())

@@ -26,6 +26,8 @@ pub enum RequestCode {
     GetMaxOffset = 30,
     /// Reads the offset of a queue's oldest message (broker).
     GetMinOffset = 31,
+    /// The store time of a queue's first message.
+    GetEarliestMsgStoretime = 32,
     /// Reads the message at an offset of the commit log (broker).
     ViewMessageById = 33,
     /// Reads every group's consumer offsets (broker).
@@ -106,6 +108,7 @@ impl RequestCode {
             Self::GetBrokerRuntimeInfo => "GET_BROKER_RUNTIME_INFO",
             Self::GetMaxOffset => "GET_MAX_OFFSET",
             Self::GetMinOffset => "GET_MIN_OFFSET",
+            Self::GetEarliestMsgStoretime => "GET_EARLIEST_MSG_STORETIME",
             Self::ViewMessageById => "VIEW_MESSAGE_BY_ID",
             Self::InvokeBrokerToResetOffset => "INVOKE_BROKER_TO_RESET_OFFSET",
             Self::GetAllConsumerOffset => "GET_ALL_CONSUMER_OFFSET",

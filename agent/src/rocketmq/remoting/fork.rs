@@ -1,4 +1,4 @@
-//! Requests to brokers after a log has lost its end: read a message by its place, and move running consumers back.
+//! Requests to brokers after a log has lost a part: look for a message, and move running consumers back.
 
 use super::{Broker, RemotingError, Request, RequestCode, ResponseCode};
 use bytes::Bytes;
@@ -21,6 +21,18 @@ impl Broker {
             },
             Err(error) => Err(error),
         }
+    }
+
+    /// Returns whether the log still has the message at a queue's smallest offset (code 32). Retention deletes the log's
+    /// files first, and moves that offset seconds later.
+    ///
+    /// # Errors
+    /// See [`super::Client::call`].
+    pub async fn has_first_message(&self, topic: &str, queue: u32) -> Result<bool, RemotingError> {
+        let code = RequestCode::GetEarliestMsgStoretime;
+        let answer = self.endpoint.call(Request::new(code).field("topic", topic).field("queueId", queue)).await?;
+        let stored: i64 = self.endpoint.number(code, &answer, "timestamp")?;
+        Ok(stored > 0)
     }
 
     /// Has the next pull of a group from one queue go on at another offset (code 222). Only for a master with

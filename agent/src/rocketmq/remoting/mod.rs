@@ -19,6 +19,7 @@
 //! | 200 | UPDATE_AND_CREATE_SUBSCRIPTIONGROUP | broker | [`Broker::create_subscription_group`] |
 //! | 203, 208 | GET_CONSUMER_CONNECTION_LIST, GET_CONSUME_STATS | broker | [`Broker::consumers`], [`Broker::progress`] |
 //! | 30, 31 | GET_MAX_OFFSET, GET_MIN_OFFSET | broker | [`Broker::max_offset`], [`Broker::min_offset`] |
+//! | 32 | GET_EARLIEST_MSG_STORETIME | broker | [`Broker::has_first_message`] |
 //! | 33 | VIEW_MESSAGE_BY_ID | broker | [`Broker::message_at`] |
 //! | 222 | INVOKE_BROKER_TO_RESET_OFFSET | broker | [`Broker::reset_queue`], [`Broker::reset_consumers`] |
 //! | 310 | SEND_MESSAGE_V2 | broker | [`Broker::send`] |
