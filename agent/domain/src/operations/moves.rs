@@ -38,10 +38,6 @@ pub(super) fn step(aim: &Aim, facts: &Facts<'_>, memory: &mut Memory) -> Progres
                 if !matches!(aim, Aim::Replace { .. }) {
                     fence(next, master, facts, memory)?;
                 }
-                let heir = facts.instance(next.0.as_str(), &next.1)?;
-                if !could_serve(heir) {
-                    return Err(not_ready(heir, &next.1).into());
-                }
                 has_everything(next, facts, memory)?;
                 let promote = Operation::Promote { group: next.0.clone(), to: Some(next.1.clone()), is_lost: false };
                 return Err(Pause::commit(Edit::Operation(promote), aim));
@@ -78,13 +74,19 @@ pub(super) fn step(aim: &Aim, facts: &Facts<'_>, memory: &mut Memory) -> Progres
 fn has_everything(next @ (group, host): &Move, facts: &Facts<'_>, memory: &mut Memory) -> Result<(), Pause> {
     let cause =
         |finding: Finding, found: &dyn Display| finding.with(&[("group", group), ("host", host), ("found", found)]);
+    let heir = facts.instance(group.as_str(), host)?;
+    if !could_serve(heir) {
+        // It may be restarting for a repair, and then cannot say what it has.
+        memory.since("heir lacks", false, facts.now);
+        return Err(not_ready(heir, host).into());
+    }
     let missing = memory.recall(Question::Missing(next.clone()), facts.now)?;
     let lasts = memory.lasts("heir lacks", missing.is_some(), LACKS, facts.now);
     if let Some(cause) = missing.map(|found| cause(finding::HEIR_LACKS, &found)) {
         return Err(if lasts { Pause::Failure(in_words(&cause)) } else { cause.into() });
     }
     // An elected heir does not restart, so its queues must agree before the election.
-    let heir = facts.report.instance(group.as_str(), host).filter(|_| facts.document.placement().is_elected(group));
+    let heir = Some(heir).filter(|_| facts.document.placement().is_elected(group));
     let warning = |finding: Finding| heir?.warnings.iter().find(|it| finding.is(it))?.values.get("topics");
     let differs = match (warning(admission::finding::QUEUES_DIFFER), warning(admission::finding::QUEUES_IN_DOUBT)) {
         (Some(topics), _) => Some(topics.clone().into()),
