@@ -282,9 +282,9 @@ pub(super) async fn decide(settings: Settings, decision: Decision, message: Stri
         Applied::Committed { generation, .. } => {
             let words = match decision {
                 Decision::Pause => text!(
-                    "paused: the agents restart and stop nothing until `rocketmq-agent resume` (generation \
+                    "paused: no roll-out continues until `rocketmq-agent resume` (generation \
                      {generation})",
-                    "已暂停：在 `rocketmq-agent resume` 之前，agent 什么也不重启、不停止（第 {generation} 代）"
+                    "已暂停：在 `rocketmq-agent resume` 之前，滚动重启不会继续（第 {generation} 代）"
                 ),
                 Decision::Resume => text!("resumed (generation {generation})", "继续进行（第 {generation} 代）"),
                 Decision::Confirm => text!("confirmed (generation {generation})", "变更保留（第 {generation} 代）"),

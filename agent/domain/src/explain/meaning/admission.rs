@@ -118,7 +118,7 @@ meanings! {
         "Start the agent on the other host. After a minute without an answer, the broker starts." => "启动另一台主机上的 agent；一分钟没有回答之后 broker 会启动。";
     "waits-for-controllers":
         "No controller leads, so a member does not learn who the master of its group is." => "没有 controller 是 leader，成员无法得知它的组的主节点是谁。",
-        "A broker that starts without a controller never registers. Running masters go on, but none is elected." => "在没有 controller 时启动的 broker 永远不会注册。运行中的主节点继续工作，但不会有选举。",
+        "A broker that starts without a controller never registers. No master is elected meanwhile." => "在没有 controller 时启动的 broker 永远不会注册。在此期间不会选出主节点。",
         "Start the hosts of the controllers. Most of them must run." => "启动 controller 所在的主机。它们中的多数必须在运行。";
     "waits-for-election":
         "A member may lack acknowledged messages, so it starts only as the slave of another one." => "成员可能缺少已确认的消息，所以它只能作为另一个成员的从节点启动。",
