@@ -81,6 +81,7 @@ pub const RULES: &[&str] = &[
 pub const WARNINGS: &[&str] = &[
     "blank-at-the-end",
     "deprecated-mode",
+    "ends-promise",
     "even-number",
     "half-a-pair",
     "harmful-setting",

@@ -36,22 +36,6 @@ meanings! {
         "The commit logs of two members cannot be compared." => "无法比较两个成员的 commit log。",
         "A member does not start before they are." => "在比较之前，成员不会启动。",
         "Read the reason: usually a file or disk cannot be read or written. The agent tries again every second." => "查看原因：多半是文件或磁盘不能读写。agent 每秒再试一次。";
-    "resync-in-place":
-        "A slave's disk has no room for a second store. Its resync compares each file with the master's, and keeps the equal ones." => "从节点的磁盘放不下第二个存储。重新复制时会把每个文件与主节点的比较，并保留相同的文件。",
-        "The slave is stopped meanwhile, so new messages exist on one host only." => "这期间从节点处于停止状态，所以新消息只在一台主机上。",
-        "Wait." => "等待。";
-    "rewind-held":
-        "A master served for more than five minutes after a possible fork of its log, before an agent could move its consumers back." => "主节点的日志可能分叉之后，在 agent 能退回消费者之前，它已经服务了五分钟以上。",
-        "Consumers may have skipped the first messages after the fork. A rewind delivers all that they have read since again." => "消费者可能跳过了分叉之后最初的消息。退回会把它们此后读过的全部消息再投递一次。",
-        "Run `rocketmq-agent rewind INSTANCE` on that host before these messages expire. It shows the counts and asks; `--dismiss` leaves the consumers." => "在这些消息过期之前，在那台主机上运行 `rocketmq-agent rewind INSTANCE`。它会显示数量并询问；`--dismiss` 让消费者保持不变。";
-    "queues-differ":
-        "The same queue offset gives different messages on a slave and its master, for example after a topic was deleted and made again." => "同一个队列位点在从节点和主节点上给出不同的消息，例如在主题被删除又重建之后。",
-        "If the master were lost now, consumers of these topics could miss messages." => "如果主节点现在丢失，这些主题的消费者可能漏掉消息。",
-        "Wait: the agent restarts the slave in a turn of the roll-out, and repairs its queues. With queues in RocksDB, move the slave's store aside by hand." => "请等待：agent 会通过滚动重启从节点，并修复它的队列。如果队列在 RocksDB 中，请手动把从节点的存储移到一边。";
-    "queues-in-doubt":
-        "A slave's queues have messages that its master's queues lack. The master may have lost files of its queues." => "从节点的队列里有主节点的队列所没有的消息。主节点可能丢失了队列文件。",
-        "Consumers cannot read these messages. The agent keeps the queues of both members." => "消费者读不到这些消息。agent 会保留两个成员的队列。",
-        "Run `rocketmq-agent group switchover GROUP` to deliver them. If you deleted the topics, run `rocketmq-agent resync GROUP` on the slave's host." => "运行 `rocketmq-agent group switchover GROUP` 来投递它们。如果你删除过这些主题，请在从节点的主机上运行 `rocketmq-agent resync GROUP`。";
     "other-file-size":
         "The commit logs of two members have files of different lengths." => "两个成员的 commit log 的文件长度不同。",
         "RocketMQ copies bytes, including the ends of files, so it cannot replicate between them." => "RocketMQ 按字节复制，包括文件末尾：它们之间无法复制。",
@@ -64,14 +48,30 @@ meanings! {
         "A slave was promoted to master of its group. It accepts no sends for a minute." => "从节点成为了它的组的主节点。一分钟内它不接收发送。",
         "Consumers may have read messages that it never received. They move back to its end first; otherwise they would skip new messages." => "消费者可能读过它从未收到的消息。这些消费者要先回到它的末尾，否则会跳过新消息。",
         "Wait. Clients send to the other masters meanwhile." => "等待。客户端这段时间向其他主节点发送。";
+    "queues-differ":
+        "The same queue offset gives different messages on a slave and its master, for example after a topic was deleted and made again." => "同一个队列位点在从节点和主节点上给出不同的消息，例如在主题被删除又重建之后。",
+        "If the master were lost now, consumers of these topics could miss messages." => "如果主节点现在丢失，这些主题的消费者可能漏掉消息。",
+        "Wait: the agent restarts the slave in a turn of the roll-out, and repairs its queues. With queues in RocksDB, move the slave's store aside by hand." => "请等待：agent 会通过滚动重启从节点，并修复它的队列。如果队列在 RocksDB 中，请手动把从节点的存储移到一边。";
+    "queues-in-doubt":
+        "A slave's queues have messages that its master's queues lack. The master may have lost files of its queues." => "从节点的队列里有主节点的队列所没有的消息。主节点可能丢失了队列文件。",
+        "Consumers cannot read these messages. The agent keeps the queues of both members." => "消费者读不到这些消息。agent 会保留两个成员的队列。",
+        "Run `rocketmq-agent group switchover GROUP` to deliver them. If you deleted the topics, run `rocketmq-agent resync GROUP` on the slave's host." => "运行 `rocketmq-agent group switchover GROUP` 来投递它们。如果你删除过这些主题，请在从节点的主机上运行 `rocketmq-agent resync GROUP`。";
     "replaced":
         "Another host took over this host's place while it was down." => "这台主机离开期间，别的主机接替了它。",
         "Two masters would serve one group under one name, and its messages would be split between them." => "两个主节点会以同一个名字服务同一个组，消息会被分到两边。",
         "Run `rocketmq-agent remove`. Or add the host to cluster.toml again: its brokers then follow the present masters." => "`rocketmq-agent remove`；或者把这台主机重新加入 cluster.toml，它的 broker 会跟随现在的主节点。";
+    "resync-in-place":
+        "A slave's disk has no room for a second store. Its resync compares each file with the master's, and keeps the equal ones." => "从节点的磁盘放不下第二个存储。重新复制时会把每个文件与主节点的比较，并保留相同的文件。",
+        "The slave is stopped meanwhile, so new messages exist on one host only." => "这期间从节点处于停止状态，所以新消息只在一台主机上。",
+        "Wait." => "等待。";
     "resync-would-lose":
         "A resync was ordered, and the master has lost messages since that the slave still has." => "有人下令重新复制，而主节点此后丢失了从节点仍有的消息。",
         "The resync would hide these messages from consumers." => "重新复制会让消费者读不到这些消息。",
         "End the command if it still runs. The master then takes the messages back, or `rocketmq-agent resync` asks again." => "如果命令还在运行，请结束它。之后主节点会取回这些消息，或者 `rocketmq-agent resync` 会再次询问。";
+    "rewind-held":
+        "A master served for more than five minutes after a possible fork of its log, before an agent could move its consumers back." => "主节点的日志可能分叉之后，在 agent 能退回消费者之前，它已经服务了五分钟以上。",
+        "Consumers may have skipped the first messages after the fork. A rewind delivers all that they have read since again." => "消费者可能跳过了分叉之后最初的消息。退回会把它们此后读过的全部消息再投递一次。",
+        "Run `rocketmq-agent rewind INSTANCE` on that host before these messages expire. It shows the counts and asks; `--dismiss` leaves the consumers." => "在这些消息过期之前，在那台主机上运行 `rocketmq-agent rewind INSTANCE`。它会显示数量并询问；`--dismiss` 让消费者保持不变。";
     "second-master":
         "A broker or a NameServer shows that the group has another master, and no agent says which one is right." => "某个 broker 或 NameServer 表明这个组另有主节点，而没有 agent 说明哪一个是对的。",
         "Two masters would split the messages of the group between them." => "两个主节点会把组的消息分开。",

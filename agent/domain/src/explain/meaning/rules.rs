@@ -69,6 +69,10 @@ meanings! {
         "A list is empty." => "列表中什么也没有。";
     "empty-value":
         "A value is empty." => "值是空的。";
+    "ends-promise":
+        "A key of the brokers ends one of the agent's promises." => "broker 的一个键使 agent 的某项承诺失效。",
+        "Messages can be lost, skipped or repeated in the case that the warning names." => "在警告所说的情况下，消息可能丢失、被跳过或重复。",
+        "Remove or correct it, unless you accept that. `rocketmq-agent check` shows the line." => "去掉或改正它，除非你接受这一点。`rocketmq-agent check` 会指出是哪一行。";
     "even-number":
         "An even number of hosts votes on the cluster file." => "对集群文件投票的主机数目是偶数。",
         "With one host fewer, the cluster would survive the loss of as many hosts." => "多一台或少一台，能承受失去的主机一样多。",
@@ -129,10 +133,6 @@ meanings! {
         "Upgrade the agent, or try the release on a test cluster first." => "升级 agent，或先在测试集群上试用这个版本。";
     "no-broker-host":
         "A group is placed on a host that is not in broker.hosts." => "某个组要放在不属于 broker.hosts 的主机上。";
-    "ends-promise":
-        "A key of the brokers ends one of the agent's promises." => "broker 的一个键使 agent 的某项承诺失效。",
-        "Messages can be lost, skipped or repeated in the case that the warning names." => "在警告所说的情况下，消息可能丢失、被跳过或重复。",
-        "Remove or correct it, unless you accept that. `rocketmq-agent check` shows the line." => "去掉或改正它，除非你接受这一点。`rocketmq-agent check` 会指出是哪一行。";
     "no-effect":
         "A setting has no effect in this release or mode, or less than it says." => "一个设置在这个版本或模式下不起作用，或作用没有写的那么大。",
         "The cluster does not behave as the file says, and RocketMQ reports that nowhere." => "集群的行为与文件所写的不同，而 RocketMQ 不会报告。",
