@@ -371,3 +371,12 @@ fn systemd_finds_nothing_wrong_with_the_unit() {
     let ours: Vec<&str> = said.lines().filter(|line| line.contains("rocketmq-agent")).collect();
     assert!(ours.is_empty(), "{said}");
 }
+
+#[test]
+fn needrestart_defers_the_instances_of_every_cluster_and_no_other_service() {
+    let rules = read("packaging/needrestart/rocketmq-agent.conf");
+    let script = rules + "while (($re, $on) = each %{$nrconf{override_rc}}) { print grep { !$on && /$re/ } @ARGV }";
+    let own = ["rocketmq-agent@orders.service", "rocketmq-broker-a.service", "rocketmq_orders-namesrv.service"];
+    let deferred = Command::new("perl").args(["-e", &script, "ssh.service"]).args(own).output().unwrap();
+    assert_eq!(String::from_utf8(deferred.stdout).unwrap(), own.concat());
+}
