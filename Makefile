@@ -4,7 +4,7 @@ SHELL := /bin/bash
 .DEFAULT_GOAL := help
 CLAIMS := cluster-claims rollout-after-hosts
 # The suites of clusters that run after the hosts, so that both lanes take as long.
-AFTER_HOSTS := rollout tls
+AFTER_HOSTS := rollout
 BUILDS := tests-built real-things demo-release static-program deb-tools
 HALVES := quick-waits quick-computes
 ifeq ($(filter $(MAKECMDGOALS),$(CLAIMS) $(BUILDS) $(HALVES) sources),)
