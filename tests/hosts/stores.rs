@@ -35,8 +35,7 @@ pub fn a_store_that_is_emptied_while_the_slave_is_asked_does_not_start_as_master
     until(LONG, "it asks the slave", || vm.ok(&["cat", "/proc/net/tcp"]).contains(" 02004D0A:2E87 02 "));
     empty_store(lab);
     vm.ok(&["systemctl", "start", "rocketmq-agent"]);
-    let journal = ["journalctl", "--boot", "--unit", "rocketmq-admission@broker-a"];
-    until(LONG, "it compares again", || vm.ok(&journal).contains("has become shorter"));
+    lab.until_reason("vm1", GROUP, "master-empty");
     waits_for_its_slave(lab, clients);
 }
 
