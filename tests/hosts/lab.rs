@@ -90,6 +90,14 @@ impl Lab {
         self
     }
 
+    /// Does the same if the variable `RELEASE` names a commit. This shows that a claim fails on that release.
+    pub fn of_chosen_release(self) -> Self {
+        match crate::campaign::variable("RELEASE") {
+            Some(commit) => self.of_release(&commit),
+            None => self,
+        }
+    }
+
     /// Lets the brokers' JVMs use the optimising compiler.
     pub fn with_optimised_brokers(self) -> Self {
         self.edited(|file| with_broker_options(&file, &["-Dtls.server.mode=disabled"]))

@@ -42,6 +42,7 @@ mod old;
 mod one_file;
 mod one_master;
 mod operations;
+mod patching;
 #[path = "../sync/pki.rs"]
 mod pki;
 mod planned;
@@ -157,6 +158,8 @@ fn bench() -> Vec<Suite<Lab>> {
 fn more() -> Vec<Suite<Lab>> {
     [
         aged::suites,
+        aged::of_timers,
+        patching::suites,
         failover::suites,
         incident::suites,
         longer::stories,

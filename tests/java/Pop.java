@@ -1,12 +1,14 @@
 // A POP consumer of the official client, 5.x only. It runs from its source: java -cp 'lib/*' Pop.java ARGUMENTS
 //
-//   NAMESRVS MASTER TOPIC GROUP COUNT
+//   NAMESRVS MASTER TOPIC GROUP COUNT [unacknowledged]
 //       Switches the group to POP on the master, receives COUNT messages from the first offset, and acknowledges them.
+//       With the last word it ends without that, so they are due again after 60 s. COUNT must then be at most 20.
 //
 // Exit status: 0 if they arrived within two minutes, and the broker handed them out by POP.
 
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.LockSupport;
 import org.apache.rocketmq.client.consumer.DefaultMQPushConsumer;
 import org.apache.rocketmq.client.consumer.listener.ConsumeConcurrentlyStatus;
 import org.apache.rocketmq.client.consumer.listener.MessageListenerConcurrently;
@@ -19,14 +21,15 @@ public final class Pop {
     public static void main(String[] args) {
         boolean arrived = false;
         try {
-            arrived = receive(args[0], args[1], args[2], args[3], Integer.parseInt(args[4]));
+            arrived = receive(args[0], args[1], args[2], args[3], Integer.parseInt(args[4]), args.length == 5);
         } catch (Exception failed) {
             failed.printStackTrace();
         }
         Runtime.getRuntime().halt(arrived ? 0 : 1);
     }
 
-    private static boolean receive(String namesrvs, String master, String topic, String group, int count) throws Exception {
+    private static boolean receive(String namesrvs, String master, String topic, String group, int count, boolean acknowledges)
+            throws Exception {
         var admin = new DefaultMQAdminExt();
         admin.setNamesrvAddr(namesrvs);
         admin.start();
@@ -40,11 +43,16 @@ public final class Pop {
         consumer.subscribe(topic, "*");
         consumer.registerMessageListener((MessageListenerConcurrently) (messages, context) -> {
             messages.stream().filter(it -> it.getProperty(MessageConst.PROPERTY_POP_CK) != null).forEach(it -> left.countDown());
+            while (!acknowledges) {
+                LockSupport.park();
+            }
             return ConsumeConcurrentlyStatus.CONSUME_SUCCESS;
         });
         consumer.start();
         boolean arrived = left.await(120, TimeUnit.SECONDS);
-        consumer.shutdown();
+        if (acknowledges) {
+            consumer.shutdown();
+        }
         System.out.println("missing=" + left.getCount());
         return arrived;
     }

@@ -180,6 +180,10 @@ async fn commit(settings: &Settings, change: Change<'_>, how: &How) -> anyhow::R
             if next.topology.named_groups.iter().any(|group| !group.topics_from.is_empty()) {
                 all_speak(&asked, Protocol::FENCES)?;
             }
+            let has_key = |key| text.contains(key) && !held.document().text().contains(key);
+            if ["alone_on_4x", "after_updates"].into_iter().any(has_key) {
+                all_speak(&asked, Protocol::REBOOTS)?;
+            }
             let answers = |host: &HostName| asked.iter().any(|it| it.host == *host && it.state.is_some());
             let before = held.document().placement();
             leaving = unread::of_leaving(held.document(), &next).await;

@@ -182,18 +182,18 @@ fn sync_in_words(topology: &Topology) -> Text {
             topology.members
         );
     }
-    match (topology.version.is_5(), topology.sync) {
+    match (topology.version.is_5() || topology.alone_on_4x, topology.sync) {
         (true, SyncPolicy::Available) => text!(
-            "a master that loses its slave continues alone after 10 s without an answer from the slave and its agent (broker.sync = \"available\")",
-            "从节点和它那台主机的 agent 都没有回答 10 秒之后，主节点独自继续（broker.sync = \"available\"）"
+            "a master that loses its slave continues alone when a message has waited 3 s (broker.sync = \"available\")",
+            "消息等待从节点 3 秒之后，主节点独自继续（broker.sync = \"available\"）"
         ),
         (true, SyncPolicy::Strict) => text!(
             "a master that loses its slave does not answer SEND_OK until the slave is back (broker.sync = \"strict\")",
             "从节点不在时，主节点在它回来之前不用 SEND_OK 确认任何消息（broker.sync = \"strict\"）"
         ),
         (false, _) => text!(
-            "a master that loses its slave stores messages, but answers SLAVE_NOT_AVAILABLE: broker.sync has no effect on RocketMQ 4.x",
-            "从节点不在时，主节点存下消息，但回答 SLAVE_NOT_AVAILABLE：broker.sync 对 RocketMQ 4.x 不起作用"
+            "a master that loses its slave stores messages, but answers SLAVE_NOT_AVAILABLE: on RocketMQ 4.x it continues alone only with broker.alone_on_4x",
+            "从节点不在时，主节点存下消息，但回答 SLAVE_NOT_AVAILABLE：在 RocketMQ 4.x 上，只有设置 broker.alone_on_4x 才会独自继续"
         ),
     }
 }

@@ -9,7 +9,10 @@ mod preview;
 mod promotion;
 mod whole;
 
-use super::operation::{Committed, Planned};
+use super::{
+    operation::{Committed, Planned},
+    reboot::CanReboot,
+};
 use crate::config::settings::Settings;
 use anyhow::Context;
 use clap::Subcommand;
@@ -123,6 +126,8 @@ enum HostCommand {
     Drain(Drain),
     #[command(about = help!("End a drain, so that the host serves clients again", "让客户端回到主机上"))]
     Undrain(Undrain),
+    #[command(about = help!("Say whether the cluster can spare this host now; exit status 3 if not", "说明集群现在能否缺少这台主机；不能时退出状态为 3"))]
+    CanReboot(CanReboot),
     #[command(about = help!("Add a host to the cluster file", "在集群文件中增加一台主机"))]
     Add(AddHost),
     #[command(about = help!("Take a running host out of the cluster; other hosts get its brokers", "让运行中的主机离开集群；它的 broker 由其他主机接手"))]
@@ -241,14 +246,18 @@ impl Group {
 
 impl Host {
     pub(super) async fn run(self, settings: Settings) -> anyhow::Result<ExitCode> {
-        let cluster = Committed::read(&settings).await?;
+        let cluster = Committed::read(&settings);
         match self.command {
-            HostCommand::Drain(drain) => cluster.drain(drain).await,
-            HostCommand::Undrain(Undrain { host, how }) => cluster.undrain(&settings, host, how).await,
-            HostCommand::Add(add) => cluster.add_host(add).await,
-            HostCommand::Remove(remove) => cluster.remove_host(remove).await,
-            HostCommand::Replace(Replace { old, new, address, how }) => cluster.replace(old, new, address, how).await,
+            HostCommand::CanReboot(question) => question.run(&settings).await,
+            HostCommand::Drain(drain) => cluster.await?.drain(drain).await,
+            HostCommand::Undrain(Undrain { host, how }) => cluster.await?.undrain(&settings, host, how).await,
+            HostCommand::Add(add) => cluster.await?.add_host(add).await,
+            HostCommand::Remove(remove) => cluster.await?.remove_host(remove).await,
+            HostCommand::Replace(Replace { old, new, address, how }) => {
+                cluster.await?.replace(old, new, address, how).await
+            }
             HostCommand::Rebuild(Rebuild { host, how }) => {
+                let cluster = cluster.await?;
                 let address = cluster.topology()?.host(&host).map(|it| Address::Ip(it.address));
                 let address = address.with_context(|| {
                     text!("there is no host \"{host}\" in the cluster file", "集群文件中没有主机 \"{host}\"")

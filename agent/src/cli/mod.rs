@@ -25,6 +25,7 @@ mod events;
 pub mod exit_code;
 mod explain;
 mod failure;
+mod find_java;
 mod fit_units;
 mod history;
 mod import;
@@ -48,6 +49,7 @@ mod prepare_store;
 mod progress;
 mod question;
 mod ready;
+mod reboot;
 mod remove;
 mod render;
 mod restore;
@@ -152,6 +154,10 @@ enum Command {
     Admit(admit::Admit),
     #[command(about = help!("Wait until a broker may start (its unit runs this before the start)", "等待 broker 可以启动（它的单元在启动前运行这个命令）"), hide = true)]
     AwaitPermit(admit::AwaitPermit),
+    #[command(about = help!("Wait until this host's clients have left (systemd runs this at a shutdown)", "等待这台主机的客户端离开（systemd 在关机时运行这个命令）"), hide = true)]
+    AwaitDrain(reboot::AwaitDrain),
+    #[command(about = help!("Print the path of a Java of one major version (a unit runs this if its Java has moved)", "打印某个主版本的 Java 的路径（单元的 Java 被移动时运行这个命令）"), hide = true)]
+    FindJava(find_java::FindJava),
     #[command(about = help!("Check this host, and say how to fix what is wrong; exit status 1 if a check fails", "检查这台主机，并说明怎样修复；有检查失败时退出状态为 1"))]
     Doctor(doctor::Doctor),
     #[command(about = help!("Remove this host from service: stop its instances, delete generated files, keep messages", "让这台主机停止服务：停止实例，删除生成的文件，保留消息"))]
@@ -239,6 +245,8 @@ pub fn run(arguments: Arguments) -> ExitCode {
         | Command::PrepareStore(_)
         | Command::OwnsHomes
         | Command::Admit(_)
+        | Command::AwaitDrain(_)
+        | Command::FindJava(_)
         | Command::AwaitPermit(_) => Language::English.speak(),
         _ => arguments.lang.chosen().speak(),
     }
@@ -296,6 +304,8 @@ fn settings_for(command: &Command, config: &Path, names: LocalNames) -> anyhow::
         | Command::Manual(_)
         | Command::FitUnits(_)
         | Command::AwaitPermit(_)
+        | Command::AwaitDrain(_)
+        | Command::FindJava(_)
         | Command::Import(_)
         | Command::Schema => Settings::from(names),
         // These read the file themselves.
@@ -371,6 +381,8 @@ fn dispatch(arguments: Arguments) -> anyhow::Result<ExitCode> {
         Command::FitUnits(fit) => fit.run(),
         Command::Admit(admit) => finish(admit.run(&config, &LastGood::of(&settings.names))),
         Command::AwaitPermit(wait) => finish(wait.run(settings)),
+        Command::AwaitDrain(wait) => finish(wait.run()),
+        Command::FindJava(find) => find.run(),
         Command::Doctor(doctor) => finish(doctor.run(settings)),
         Command::Remove(remove) => finish(remove.run(settings)),
     }

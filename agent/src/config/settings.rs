@@ -47,6 +47,7 @@ const KEYS: &[Key] = &[
     key("sync_listen", Kind::Text),
     key("control_socket", Kind::Text),
     key("supervisor", Kind::Text),
+    key("drain_at_shutdown", Kind::Flag),
     key("embedded", Kind::Section(&[key("on_exit", Kind::Text), key("run_as", Kind::Text)])),
 ];
 
@@ -88,6 +89,8 @@ pub struct Settings {
     /// The socket for commands that change the cluster.
     pub control_socket: PathBuf,
     pub supervisor: SupervisorKind,
+    /// A shutdown of this host waits until its clients have left.
+    pub drain_at_shutdown: bool,
     pub embedded: Embedded,
 }
 
@@ -180,6 +183,7 @@ impl From<LocalNames> for Settings {
             sync_listen: None,
             control_socket: names.runtime().join("control.sock"),
             supervisor: SupervisorKind::Auto,
+            drain_at_shutdown: true,
             embedded: Embedded::default(),
             names,
         }
@@ -264,6 +268,7 @@ impl Settings {
             sync_listen: address(&top, "sync_listen"),
             control_socket: path(&top, "control_socket").unwrap_or(default.control_socket),
             supervisor: choice(&top, "supervisor", &supervisors).unwrap_or(default.supervisor),
+            drain_at_shutdown: top.flag("drain_at_shutdown").map_or(default.drain_at_shutdown, |it| it.value),
             embedded: embedded.map(|section| Embedded::read(&section)).unwrap_or_default(),
         };
         let problems = problems.into_inner().into_vec();

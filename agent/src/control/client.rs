@@ -8,7 +8,7 @@ use bytes::Bytes;
 use http_body_util::{BodyExt, Full};
 use hyper::{Method, Request, StatusCode, body::Incoming};
 use hyper_util::rt::TokioIo;
-use rocketmq_agent_domain::{language::Text, vocabulary::HostName};
+use rocketmq_agent_domain::{health::reboot::End, language::Text, vocabulary::HostName};
 use serde::de::DeserializeOwned;
 use std::{io, path::PathBuf};
 use tokio::net::UnixStream;
@@ -112,6 +112,11 @@ impl Client {
     /// Lets the agent send a test message to its receivers. Returns `None` if it has another file of receivers.
     pub async fn notify(&self, test: &Test) -> Result<Option<Vec<Answer>>, ControlError> {
         self.ask(Method::POST, "/notify", serde_json::to_vec(test)?).await
+    }
+
+    /// Announces this host's shutdown, and waits until it may go on.
+    pub async fn shutdown(&self) -> Result<End, ControlError> {
+        self.ask(Method::POST, "/shutdown", Vec::new()).await
     }
 
     /// Asks for the support archive of another host. The answer comes when that host has made it.

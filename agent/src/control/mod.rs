@@ -15,6 +15,7 @@
 //! | `POST /overrule/HOST` | [`Overrule`]: that host takes this host's document instead of its own |
 //! | `POST /notify` | [`Test`](crate::notify::Test); an [`Answer`](crate::notify::Answer) of each receiver |
 //! | `POST /support/HOST` | [`Collect`]; the support archive of that host |
+//! | `POST /shutdown` | drains this host for its shutdown; how that ended |
 //! | `GET /audit` | [`Line`](crate::control::audit::Line): who changed what here |
 //!
 //! Without a secret or a source, only orders for this host, test messages and the audit log are available.

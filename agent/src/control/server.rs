@@ -25,19 +25,28 @@ use axum::{
 use futures_util::stream;
 use hyper_util::{rt::TokioIo, service::TowerToHyperService};
 use rocketmq_agent_domain::{
+    health::{
+        reboot::{Drain, End},
+        report::HostReport,
+    },
     language::{Text, in_both},
     register::document::{Document, LONGEST},
     vocabulary::{ClusterName, HostName, InstanceName, chain},
 };
 use serde::{Deserialize, Serialize};
-use std::{convert::Infallible, path::PathBuf, sync::Arc, time::Duration};
+use std::{
+    convert::Infallible,
+    path::PathBuf,
+    sync::Arc,
+    time::{Duration, Instant},
+};
 use tokio::{
     net::UnixListener,
     sync::{mpsc, watch},
 };
 use tracing::warn;
 
-/// The pause before the next connection is accepted, if the process has run out of file descriptors.
+/// The pause between two looks of a drain, and after the process has run out of file descriptors.
 const PAUSE: Duration = Duration::from_millis(200);
 
 /// What the commands can reach.
@@ -58,6 +67,9 @@ pub struct Doors {
     /// Why the agent is to remove itself, once somebody has asked for it.
     pub leaves: watch::Sender<Option<Leave>>,
     pub notifier: Notifier,
+    pub report: watch::Receiver<Option<Arc<HostReport>>>,
+    /// Becomes true when this host shuts down.
+    pub shutdown: watch::Sender<bool>,
 }
 
 /// Serves requests until the future is dropped.
@@ -74,6 +86,7 @@ pub async fn serve(listener: UnixListener, doors: Doors) {
         .route("/overrule/{host}", post(overrule))
         .route("/notify", post(notify))
         .route("/support/{host}", post(support))
+        .route("/shutdown", post(shutdown))
         .route("/audit", get(audit))
         .layer(DefaultBodyLimit::max(3 * LONGEST))
         .with_state(doors);
@@ -162,6 +175,24 @@ async fn audit(State(doors): State<Doors>) -> Result<Both<Vec<Line>>, Refusal> {
 
 async fn notify(State(doors): State<Doors>, Json(test): Json<Test>) -> Result<Both<Option<Vec<Answer>>>, Refusal> {
     doors.notifier.test(&test).await.map(Both).map_err(|why| Refusal(StatusCode::CONFLICT, why))
+}
+
+/// Announces this host's shutdown, and answers when it may go on.
+async fn shutdown(State(doors): State<Doors>) -> Json<End> {
+    let (began, mut drain) = (Instant::now(), Drain::default());
+    doors.shutdown.send_replace(true);
+    loop {
+        let own = doors.report.borrow().clone();
+        let end = match own {
+            Some(own) => drain.look(&doors.peers.cluster(&own).await, began.elapsed()),
+            None => None,
+        };
+        if let Some(end) = end {
+            doors.events.note(None, text!("the host shuts down: {}", "主机正在关机：{}", end.in_words()));
+            return Json(end);
+        }
+        tokio::time::sleep(PAUSE).await;
+    }
 }
 
 async fn support(

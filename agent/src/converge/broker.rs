@@ -20,12 +20,12 @@ use futures_util::FutureExt;
 use rocketmq_agent_domain::{
     desired::{Instance, send_fence},
     health::{
-        durability::{Alone, Step},
+        acks::Acks,
+        durability::{self, Alone, Step},
         facts::{BrokerFacts, SyncState},
         fence::Process,
         sync_policy::may_be_cut_off,
     },
-    rocketmq::online::IN_SYNC_REPLICAS,
     runtime::{Action, Config, Facts, Memory, needs_hosts, plan},
     vocabulary::{Fact, Timestamp},
 };
@@ -33,10 +33,16 @@ use std::{collections::BTreeMap, pin::pin, time::Instant};
 use tokio::sync::watch;
 use tracing::{debug, info, warn};
 
-/// `news` is what the controllers say between two rounds.
-pub(super) async fn run(mut jvm: Jvm, fenced: watch::Sender<Running>, mut news: watch::Receiver<Option<SyncState>>) {
+/// `news` is what the controllers say between two rounds, and `acks` what the slaves do.
+pub(super) async fn run(
+    mut jvm: Jvm,
+    fenced: watch::Sender<Running>,
+    mut news: watch::Receiver<Option<SyncState>>,
+    mut acks: watch::Receiver<Acks>,
+) {
     let mut opened = pin!(registration::until_due(jvm.clone()).fuse());
     let (mut task, mut slave) = (Task::new(jvm.clone(), fenced), wake_up::Slave::default());
+    task.acks = acks.clone();
     loop {
         // Cancel-safe: the start goes on where it was, and a round stays pending.
         let goal = tokio::select! {
@@ -46,6 +52,7 @@ pub(super) async fn run(mut jvm: Jvm, fenced: watch::Sender<Running>, mut news: 
             }
             goal = jvm.round() => goal,
             Ok(()) = news.changed() => Some(jvm.inputs.goal(&jvm.client)),
+            Ok(()) = acks.changed() => Some(jvm.inputs.goal(&jvm.client)),
         };
         let Some(goal) = goal else { return };
         let found = goal.desired.instance(&jvm.name).zip(jvm.facts());
@@ -64,6 +71,7 @@ struct Task {
     answered_at: Option<Timestamp>,
     /// How many members it was last seen to wait for.
     waits_for: Option<u32>,
+    acks: watch::Receiver<Acks>,
     memory: Memory,
     writer: Writer,
     fenced: watch::Sender<Running>,
@@ -77,6 +85,7 @@ impl Task {
             began: Instant::now(),
             answered_at: None,
             waits_for: None,
+            acks: watch::channel(Acks::default()).1,
             memory: Memory::default(),
             writer,
             fenced,
@@ -85,7 +94,9 @@ impl Task {
 
     async fn converge(&mut self, goal: &Goal, instance: &Instance, broker: &BrokerFacts) {
         let (Some(expected), desired, launch) = (&instance.broker, &*goal.desired, &instance.launch) else { return };
-        let asks = needs_hosts(expected, broker, goal.config_hosts.len());
+        let expected = &mut expected.clone();
+        expected.spare(&self.jvm.inputs.turns.borrow().shutdowns);
+        let asks = needs_hosts(expected, broker, *self.acks.borrow(), goal.config_hosts.len());
         let hosts = if asks { self.jvm.inputs.peers.others().await } else { BTreeMap::new() };
         let holds = self.jvm.inputs.turns.borrow().holds.clone();
         let Fact::Known(config) = &broker.config else {
@@ -104,6 +115,7 @@ impl Task {
             has_forked: expected.sync && !expected.slaves().is_empty() && branches::is_open(launch),
             hosts: &hosts,
             is_in_minority: asks && may_be_cut_off(&desired.host, &goal.config_hosts, &hosts),
+            acknowledging: self.acks.borrow().acknowledging,
         };
         if let Some(fencing) = self.memory.observe(&facts) {
             // The report names a fence before the broker shows it.
@@ -117,15 +129,16 @@ impl Task {
 
     /// Logs what the broker reports, not what was set: a change may reach it although its answer is lost.
     fn log_replicas(&mut self, facts: &Facts<'_>) {
-        let reported = facts.expected.replicas.and(facts.config.get(IN_SYNC_REPLICAS));
-        let Some(count) = reported.and_then(|count| count.parse().ok()) else { return };
+        let running = durability::policy(facts.expected, facts.config).and(durability::Running::of(facts.config));
+        let Some(count) = running.map(|it| it.waits_for) else { return };
+        let (key, value) = Step::WaitFor(count).key(facts.config);
         let (name, in_sync) = (&self.jvm.name, facts.expected.in_sync as u32);
         match self.waits_for.replace(count) {
             before if before != Some(count) && count < in_sync => {
-                warn!(instance = %name, "{name}: sends wait for fewer members than the file says ({IN_SYNC_REPLICAS} = {count})");
+                warn!(instance = %name, "{name}: sends wait for fewer members than the file says ({key} = {value})");
             }
             Some(before) if before < in_sync && count == in_sync => {
-                info!(instance = %name, "{name}: sends wait for its slaves again ({IN_SYNC_REPLICAS} = {count})");
+                info!(instance = %name, "{name}: sends wait for its slaves again ({key} = {value})");
             }
             _ => {}
         }
@@ -177,8 +190,7 @@ impl Task {
                 alone::begin(launch, Alone { since: clock::now(), offset, flushed })?
             }
             Action::EndAlone => alone::end(launch),
-            Action::Replicate(Step::Flush(flush)) => keys.push((OnlineKey::FlushDiskType, flush.name().to_owned())),
-            Action::Replicate(Step::WaitFor(count)) => keys.push((OnlineKey::InSyncReplicas, count.to_string())),
+            Action::Replicate(step) => keys.push(step.key(config)),
             Action::FixQuorum(is_fixed) => keys.push((OnlineKey::AllAckInSyncStateSet, (!is_fixed).to_string())),
             Action::SetKeys(all) => keys.extend(all.iter().map(|(key, value)| (key, value.to_owned()))),
             Action::NoteKeys(_) => {}

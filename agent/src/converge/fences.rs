@@ -50,6 +50,7 @@ pub(super) fn facts(desired: &Desired, instance: &Instance, holds: &Holds, refus
     Facts {
         hold: holds.get(&launch.instance).copied(),
         is_host_drained: desired.drained.is_some(),
+        reboot: desired.reboot,
         is_new: new_masters::is_fenced(instance),
         is_disk_full: send_fence::is_due(instance, disk_gate::used(instance), refuses),
         is_promoted: promotion(launch).exists() || mark::settles_until(instance).is_some(),
@@ -60,7 +61,7 @@ pub(super) fn facts(desired: &Desired, instance: &Instance, holds: &Holds, refus
 /// Returns the fences for a broker's file.
 pub(super) fn for_file(desired: &Desired, instance: &Instance, holds: &Holds, process: Process) -> Fences {
     let refuses = || send_fence::says_so(&conf(instance).unwrap_or_default());
-    fence::reasons(instance, facts(desired, instance, holds, refuses), process.for_file())
+    fence::reasons(instance, facts(desired, instance, holds, refuses).for_file(), process.for_file())
 }
 
 fn conf(instance: &Instance) -> Option<BTreeMap<String, String>> {

@@ -2,6 +2,7 @@
 //! the facts of the probe. Each process has a task of its own, which ends with it. Slow work runs beside the writes of
 //! its configuration, so that a silent host cannot delay a fence.
 
+mod acks;
 pub mod agreement;
 mod broker;
 pub mod election;
@@ -16,6 +17,7 @@ mod resend;
 mod reserve;
 mod retention;
 pub mod rewind;
+mod timers;
 mod wake_up;
 
 use crate::{
@@ -31,6 +33,7 @@ use crate::{
 use rocketmq_agent_domain::{
     desired::{Desired, Instance},
     health::{
+        acks::Acks,
         facts::{BrokerFacts, ServiceFacts},
         report::{HostReport, InstanceReport},
     },
@@ -142,8 +145,11 @@ impl Jvm {
         // Long tables must not hold up the connection that sets fences.
         let beside = || Self { client: Client::new(TIMEOUT), ..self.clone() };
         let (told, news) = watch::channel(None);
+        let (counted, acks) = watch::channel(Acks::default());
         tokio::join!(
-            broker::run(self.clone(), fenced, news),
+            broker::run(self.clone(), fenced, news, acks),
+            acks::run(beside(), counted),
+            timers::run(beside()),
             lease::run(beside(), told),
             rewind::run(beside()),
             queues::run(beside()),

@@ -9,6 +9,7 @@ pub mod goal;
 mod names;
 pub mod notify;
 mod ports;
+mod reboots;
 mod servers;
 mod stop_order;
 mod synced;
@@ -21,6 +22,7 @@ use self::{
     names::Names,
     notify::Notify,
     ports::Ports,
+    reboots::Reboots,
     servers::Servers,
     stop_order::stop_order,
     synced::Synced,
@@ -41,7 +43,7 @@ use crate::{
     http::{self, Heartbeat},
     notify::Notifier,
     operations, probe,
-    reconcile::{Channels, Goal, Hangs, Installer, Journal, Reconciler},
+    reconcile::{Channels, Goal, Hangs, Installer, Journal, Reconciler, Updates},
     rocketmq::distribution,
     rollout, scrub,
     store::{copies, elected, master_tables},
@@ -89,6 +91,7 @@ pub async fn run(settings: Settings, config: &Path, started: impl FnOnce()) -> a
         if let Some(report) = &*daemon.report.borrow() {
             daemon.notify.published(&summary::in_one_line(report));
         }
+        daemon.reboots.arm(&daemon.settings, &daemon.reconciler.supervisor, &daemon.goal.desired).await;
         if daemon.wait(stepped, &mut signals).await {
             let leaves = daemon.leaves.borrow().clone();
             if leaves.is_some() {
@@ -121,6 +124,7 @@ struct Daemon {
     heartbeat: Arc<Heartbeat>,
     notify: Arc<Notify>,
     notifier: Notifier,
+    reboots: Reboots,
     /// Why the agent is to remove itself, if it is.
     leaves: watch::Receiver<Option<Leave>>,
     /// Why the file of `[sync.follow]` is not followed.
@@ -165,7 +169,8 @@ impl Daemon {
         events.note(None, text!("the agent started, version {}", "agent 已启动，版本 {}", env!("CARGO_PKG_VERSION")));
         let notifier = Notifier::spawn(&settings, Arc::clone(&followers.peers), report.subscribe());
         let (ordered, doors) =
-            servers::serve_control(&settings, &goal, synced.as_ref(), &followers, (&events, &notifier)).await;
+            servers::serve_control(&settings, &goal, synced.as_ref(), &followers, (&events, &notifier), &report).await;
+        let reboots = Reboots::open(&settings, doors.shutdown.subscribe());
         if let Some(synced) = &synced {
             let own = (pids.subscribe(), account, Arc::clone(&cuts));
             let answers = (&published, &doors, config, Joins::new(&settings));
@@ -230,6 +235,7 @@ impl Daemon {
             events,
             trends: Trends::open(&settings.state_dir),
             hangs: Hangs::default(),
+            updates: Updates::default(),
             backlogs: followers.watch(&seen),
         };
         Ok(Self {
@@ -250,6 +256,7 @@ impl Daemon {
             heartbeat,
             notify,
             notifier,
+            reboots,
             leaves,
             not_followed,
         })
@@ -285,7 +292,8 @@ impl Daemon {
             self.goal.config.remarks.extend(self.not_followed.borrow().clone());
             self.goal.held = synced.held().cloned();
         }
-        if operations::undrain::apply(&self.settings.state_dir, &mut self.goal.desired) {
+        let has_rebooted = self.reboots.apply(self.report.borrow().as_deref(), &mut self.goal.desired);
+        if operations::undrain::apply(&self.settings.state_dir, &mut self.goal.desired) || has_rebooted {
             self.followers.update(&self.settings, &self.goal);
         }
         if self.goal.account_problem.is_some() {
@@ -359,7 +367,8 @@ impl Daemon {
             () = self.reconciler.wait(stepped) => false,
             () = self.watched.changed() => false,
             () = self.secret_watched.changed(), if self.synced.is_some() => false,
-            () = news(&mut self.synced) => false,
+            () = synced::news(&mut self.synced) => false,
+            Ok(()) = self.reboots.shutdown.changed() => false,
             Ok(()) = self.leaves.changed() => true,
             _ = terminate.recv() => true,
             _ = interrupt.recv() => true,
@@ -385,13 +394,5 @@ impl Daemon {
         self.servers.end().await?;
         info!("rocketmq-agent ends");
         Ok(())
-    }
-}
-
-/// Waits for news of config sync. Without config sync it never returns.
-async fn news(synced: &mut Option<Synced>) {
-    match synced {
-        Some(synced) => synced.changed().await,
-        None => std::future::pending().await,
     }
 }

@@ -150,6 +150,7 @@ pub(super) async fn serve_control(
     synced: Option<&Synced>,
     followers: &Followers,
     (events, notifier): (&Events, &Notifier),
+    report: &watch::Sender<Option<Arc<HostReport>>>,
 ) -> (mpsc::Receiver<Order>, control::Doors) {
     let (orders, ordered) = mpsc::channel(ORDERS);
     let audit = Audit::new(&settings.state_dir);
@@ -164,6 +165,8 @@ pub(super) async fn serve_control(
         audit,
         events: events.clone(),
         leaves,
+        report: report.subscribe(),
+        shutdown: watch::Sender::new(false),
         notifier: notifier.clone(),
     };
     match control::bind(&settings.control_socket).await {

@@ -262,3 +262,11 @@ impl Synced {
         }
     }
 }
+
+/// Waits for news of config sync. Without config sync it never returns.
+pub(super) async fn news(synced: &mut Option<Synced>) {
+    match synced {
+        Some(synced) => synced.changed().await,
+        None => std::future::pending().await,
+    }
+}

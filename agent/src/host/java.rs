@@ -4,6 +4,7 @@
 //! a broken Java cannot hang the agent. It ignores the variable `JAVA_HOME`: a shell's setting must not decide what a
 //! service runs on.
 
+use rocketmq_agent_domain::desired::launch::Launch;
 use std::env;
 use std::fmt::{self, Write as _};
 use std::fs;
@@ -178,6 +179,20 @@ impl Places {
 /// [`JavaError`], which lists every Java found and why it was rejected.
 pub fn find(explicit_home: Option<&Path>, accepts: impl Fn(u16) -> bool) -> Result<Java, JavaError> {
     find_in(&Places::of_this_host(), explicit_home, accepts)
+}
+
+/// Returns the program of a launch; if an update has moved it, another one of the same major version.
+pub fn program_of(launch: &Launch) -> PathBuf {
+    let moved = launch.java_release.filter(|_| !launch.program.exists()).and_then(|it| of_release(it).ok());
+    moved.map_or_else(|| launch.program.clone(), |java| java.program)
+}
+
+/// Finds a Java of this major version.
+///
+/// # Errors
+/// As [`find`].
+pub fn of_release(release: u16) -> Result<Java, JavaError> {
+    find(None, |version| version == release)
 }
 
 /// Whether a service finds a suitable Java too, which does not have this process's PATH.

@@ -95,7 +95,7 @@ fn line(snapshot: &Snapshot, asked: &str) -> String {
 
 /// On a drained host every instance is drained, so one such cause is enough.
 fn is_drained(report: &HostReport) -> bool {
-    report.instances.iter().any(|it| it.reasons.iter().any(|cause| DRAINED.is(cause)))
+    report.shuts_down() || report.instances.iter().any(|it| it.reasons.iter().any(|cause| DRAINED.is(cause)))
 }
 
 fn down(why: &str) -> String {

@@ -17,7 +17,7 @@ use axum::{
     response::{IntoResponse, Response},
     routing::{MethodRouter, get},
 };
-use rocketmq_agent_domain::{explain::brief::Briefed, language::in_both, vocabulary::Size};
+use rocketmq_agent_domain::{explain::brief::Briefed, health::reboot, language::in_both, vocabulary::Size};
 use std::sync::Arc;
 
 const ALLOWED: HeaderValue = HeaderValue::from_static("GET, HEAD, OPTIONS");
@@ -74,10 +74,11 @@ impl Served {
 }
 
 /// Returns the paths that are open to everybody. `openapi.json` describes these and [`details`].
-fn health() -> [(&'static str, MethodRouter<Arc<Served>>); 9] {
+fn health() -> [(&'static str, MethodRouter<Arc<Served>>); 10] {
     [
         ("/livez", get(livez)),
         ("/readyz", get(readyz)),
+        ("/rebootz", get(rebootz)),
         ("/health/{instance}", get(any_role)),
         ("/health/{instance}/master", get(master)),
         ("/health/{instance}/slave", get(slave)),
@@ -168,6 +169,16 @@ async fn readyz(State(served): App, RawQuery(query): RawQuery) -> Answer {
     match served.snapshot() {
         Ok(snapshot) if query.is_some_and(has_verbose) => snapshot.verbose(),
         Ok(snapshot) => snapshot.readyz(),
+        Err(missing) => missing.text(),
+    }
+}
+
+async fn rebootz(State(served): App) -> Answer {
+    match served.snapshot() {
+        Ok(snapshot) => match reboot::obstacle(&served.published.peers.cluster(&snapshot.report).await) {
+            None => Answer::text(StatusCode::OK, "can reboot\n"),
+            Some(why) => Answer::text(StatusCode::SERVICE_UNAVAILABLE, format!("{why}\n")),
+        },
         Err(missing) => missing.text(),
     }
 }

@@ -33,7 +33,7 @@ use rocketmq_agent_domain::{
         hang::Others,
         lag::LagClock,
     },
-    rocketmq::{flush, online::PERMISSION},
+    rocketmq::{flush, online::PERMISSION, timers},
     vocabulary::{Fact, HostName, InstanceName, Role},
 };
 use std::{
@@ -45,7 +45,8 @@ use std::{
 const CONFIG_EVERY: Duration = Duration::from_secs(30);
 
 /// Keys that the agent reads although the cluster file need not set them.
-const WATCHED: [&str; 8] = [
+const WATCHED: [&str; 9] = [
+    timers::RETRY.name(),
     delays::KEY,
     PERMISSION,
     HA_HEARTBEAT,

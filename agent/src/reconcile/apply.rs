@@ -77,12 +77,12 @@ pub async fn apply(
         }
         Step::InstallDistribution { version } => {
             if let Some(release) = desired.releases.iter().find(|release| release.version == *version) {
-                installer.begin(&desired.distributions, release);
+                installer.begin(desired, release);
             }
         }
         Step::InstallJar { instance } => {
             if let Some(jar) = desired.instance(instance).and_then(|instance| instance.jar.as_ref()) {
-                installer.begin_jar(jar);
+                installer.begin_jar(desired, jar);
             }
         }
         Step::MarkStore { instance, is_empty } => {

@@ -1,8 +1,15 @@
 //! Installs releases and jars beside the loop: a download must not delay the restart of a crashed broker.
 
-use crate::rocketmq::distribution::{self, DistributionError, DistributionSource, Progress, Wanted, WantedJar};
+use crate::{
+    rocketmq::distribution::{self, DistributionError, DistributionSource, Progress, Wanted, WantedJar},
+    store::room::lacks_room_to_install,
+};
 use rocketmq_agent_domain::{
-    desired::JarFile, observed::DistributionState, plan, topology::Release, vocabulary::Cause,
+    desired::{Desired, JarFile},
+    observed::DistributionState,
+    plan,
+    topology::Release,
+    vocabulary::Cause,
 };
 use std::{
     collections::BTreeMap,
@@ -76,10 +83,14 @@ impl Installer {
     }
 
     /// Starts to install the release below a folder, and returns at once.
-    pub fn begin(&self, folder: &Path, release: &Release) {
-        let Some(from) = release_from(release) else { return };
+    pub fn begin(&self, desired: &Desired, release: &Release) {
+        let (folder, version) = (&desired.distributions, release.version.to_string());
+        let Some(from) = release_from(release).filter(|from| self.has_room(desired, &folder.join(&version), from))
+        else {
+            return;
+        };
         let wanted = Wanted {
-            version: release.version.to_string(),
+            version,
             source: DistributionSource::parse(&from.0),
             sha512: from.1.clone(),
             into: folder.to_owned(),
@@ -96,8 +107,11 @@ impl Installer {
     }
 
     /// Starts to install a jar, and returns at once.
-    pub fn begin_jar(&self, jar: &JarFile) {
+    pub fn begin_jar(&self, desired: &Desired, jar: &JarFile) {
         let from = jar_from(jar);
+        if !self.has_room(desired, &jar.path, &from) {
+            return;
+        }
         let (source, sha256) = (jar.jar.location.clone(), jar.jar.sha256.clone());
         let wanted = WantedJar { source, sha256, path: jar.path.clone() };
         let what = format!("the {}'s jar", jar.jar.role);
@@ -108,6 +122,13 @@ impl Installer {
             let done = distribution::ensure_jar(&wanted, told).await;
             installer.ended(wanted.path, &what, fix, from, done);
         });
+    }
+
+    /// Fails an installation that would make a broker delete messages.
+    fn has_room(&self, desired: &Desired, target: &PathBuf, from: &From) -> bool {
+        let Some(cause) = lacks_room_to_install(target, desired) else { return true };
+        self.set(target, Some(Work::Failed { cause: Box::new(cause), at: Instant::now(), from: from.clone() }));
+        false
     }
 
     /// Logs the start. Returns the function that records progress.

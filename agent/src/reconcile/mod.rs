@@ -12,6 +12,7 @@ mod members;
 mod observe;
 mod replaced;
 mod rest;
+mod updates;
 
 pub use adopted::with_adopted;
 pub use goal::Goal;
@@ -19,6 +20,7 @@ pub use hangs::Hangs;
 pub use install::Installer;
 pub use journal::Journal;
 pub use observe::{Processes, observe, processes};
+pub use updates::Updates;
 
 use crate::{
     admission::Admission,
@@ -35,10 +37,10 @@ use crate::{
     sync::Cuts,
 };
 use rocketmq_agent_domain::{
-    desired::Desired,
+    desired::{Desired, Reboot},
     health::{
         self, recovery,
-        report::{HostReport, OperationReport, State},
+        report::{HostReport, InstanceReport, OperationReport, State},
     },
     observed::{Observed, process::ProcessState},
     plan::{self, Blocked, Plan, Step, plan},
@@ -98,6 +100,7 @@ pub struct Reconciler<S> {
     pub trends: Trends,
     /// Instances that hang or have hung.
     pub hangs: Hangs,
+    pub updates: Updates,
     /// How far consumers are behind.
     pub backlogs: watch::Receiver<consumers::Backlogs>,
 }
@@ -305,12 +308,16 @@ impl<S: Supervisor> Reconciler<S> {
                 report.warnings.extend(alone::warning(&instance.launch));
                 fences.tell(instance, &mut report);
                 members::tell(&self.admission, &self.channels.agreement.borrow(), instance, &mut report);
-                report.restart_pending = plan.restart_pending.contains(name)
+                report.restart_pending = self.updates.tell(&goal.desired, &instance.launch, &mut report)
+                    || plan.restart_pending.contains(name)
                     || rollout::awaits_operator(&report, goal.cluster.topology.restart);
                 report.rollout = turns.turns.get(name).cloned();
                 rollout::excuse_pending_restart(&mut report);
                 let time = (clock::now(), clock::in_words);
                 health::drained::judge(goal.desired.drained.as_ref(), instance, facts, time, &mut report);
+                if goal.desired.reboot == Some(Reboot::Shutdown) {
+                    health::reboot::tell(&mut report);
+                }
                 ends::remember(&mut self.ends, name, process, &mut report);
                 let since = self.since.get(name).filter(|(state, _)| *state == report.state);
                 let since = since.map_or_else(clock::now, |(_, at)| *at);
@@ -319,7 +326,12 @@ impl<S: Supervisor> Reconciler<S> {
                 report
             })
             .collect();
+        drop(services);
         self.trends.take_in(clock::now(), &mut instances);
+        (self.host_report(goal, plan, instances), hung)
+    }
+
+    fn host_report(&mut self, goal: &Goal, plan: &Plan, instances: Vec<InstanceReport>) -> HostReport {
         let mut blocked = plan.blocked.clone();
         let beside = goal.file_problem.iter().chain(&goal.port_problems);
         blocked.extend(beside.map(|cause| Blocked { instance: None, cause: cause.clone() }));
@@ -329,7 +341,7 @@ impl<S: Supervisor> Reconciler<S> {
             let obstacle = health::witness::obstacle(&goal.config);
             blocked.extend(obstacle.map(|cause| Blocked { instance: None, cause }));
         }
-        let report = HostReport {
+        HostReport {
             host: goal.desired.host.clone(),
             cluster: cluster.topology.name.to_string().into(),
             mode: cluster.topology.mode,
@@ -349,8 +361,7 @@ impl<S: Supervisor> Reconciler<S> {
             instances,
             events: self.events.newest(),
             operations: self.channels.operations.borrow_and_update().clone(),
-        };
-        (report, hung)
+        }
     }
 }
 

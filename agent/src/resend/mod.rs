@@ -8,6 +8,7 @@
 
 mod journal;
 mod master;
+pub mod orphans;
 mod reader;
 mod sender;
 

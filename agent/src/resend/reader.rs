@@ -35,6 +35,12 @@ pub struct Entry {
 }
 
 impl Entry {
+    /// Parses the bytes of one message.
+    pub(super) fn parse(number: u64, bytes: Vec<u8>) -> Option<Self> {
+        let bytes = Bytes::from(bytes);
+        Some(Self { number, message: StoredMessage::read(&mut bytes.clone())?, bytes })
+    }
+
     pub(super) fn record(&self) -> Record<'_> {
         let it = &self.message;
         Record {
@@ -82,9 +88,8 @@ impl Reader {
         }
         let mut bytes = size.to_vec();
         self.file.by_ref().take(u64::from(length) - 4).read_to_end(&mut bytes).map_err(failed)?;
-        let bytes = Bytes::from(bytes);
-        let message = StoredMessage::read(&mut bytes.clone()).ok_or_else(foreign)?;
+        let entry = Entry::parse(self.count, bytes).ok_or_else(foreign)?;
         self.count += 1;
-        Ok(Some(Entry { number: self.count - 1, message, bytes }))
+        Ok(Some(entry))
     }
 }

@@ -191,7 +191,7 @@ impl Sender<'_> {
 }
 
 /// Sends a message. Returns why it is kept, if it is.
-async fn send(master: &Broker, message: OutgoingMessage) -> Result<Option<Obstacle>, ResendError> {
+pub(super) async fn send(master: &Broker, message: OutgoingMessage) -> Result<Option<Obstacle>, ResendError> {
     match master.send(message).await {
         Ok(outcome) if outcome.status == SendStatus::SendOk => Ok(None),
         Ok(outcome) => Err(ResendError::Unacknowledged(outcome.status)),

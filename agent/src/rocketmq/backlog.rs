@@ -8,7 +8,7 @@ use std::collections::BTreeMap;
 pub(super) const DELAYED: &str = "SCHEDULE_TOPIC_XXXX";
 pub(super) const LEVELS: u32 = 18;
 /// The topic of messages with a time of their own (5.x). POP keeps its unacknowledged deliveries there too.
-pub(super) const TIMER: &str = "rmq_sys_wheel_timer";
+pub const TIMER: &str = "rmq_sys_wheel_timer";
 /// The topic of transactional messages, with one queue (`TransactionalMessageBridge`, 4.5-5.5.0).
 const HALF: &str = "RMQ_SYS_TRANS_HALF_TOPIC";
 pub(super) const RETRY: &str = "%RETRY%";

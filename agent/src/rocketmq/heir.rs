@@ -59,26 +59,7 @@ impl Succession<'_> {
     /// A member does not answer.
     pub async fn missing(self) -> anyhow::Result<Option<Text>> {
         let (master, heir) = self.members().await?;
-        if heir.log_ends().await?.min_offset.unwrap_or_default()
-            <= master.log_ends().await?.min_offset.unwrap_or_default().max(0)
-        {
-            return Ok(None);
-        }
-        let (mut offsets, delays) = (master.consumer_offsets().await?, master.delay_offsets().await?);
-        let delivered = |level: u32| (level - 1, delays["offsetTable"][level.to_string()].as_i64().unwrap_or_default());
-        offsets.insert(format!("{DELAYED}@delays"), (1..=LEVELS).map(delivered).collect());
-        if may_lack_timers(&master, &heir).await? {
-            offsets.insert(format!("{TIMER}@timers"), [(0, 0)].into());
-        }
-        let mut all = spans(&master, queues_of(&master, &offsets).await?).await?;
-        all.retain(|(topic, _), span| !span.is_empty() && !topic.starts_with(REVIVE));
-        let mut found =
-            backlogs(&before_heir(&all, &sure_spans(&heir, all.keys().cloned().collect()).await?), &offsets);
-        let (cluster, group) = (self.topology.name.as_str(), self.next.0.as_str());
-        found.retain(|it| {
-            it.group.is_some() || it.topic.starts_with(RETRY) || is_of_users(&it.topic, cluster, [group].into_iter())
-        });
-        Ok(in_words(found))
+        Ok(missing(&master, &heir, self.topology.name.as_str(), self.next.0.as_str()).await?)
     }
 
     /// Counts the messages between each consumer and the heir's first one. The lost master may have had them.
@@ -89,7 +70,7 @@ impl Succession<'_> {
         let heir = self.member(&self.next.1)?;
         let offsets = heir.consumer_offsets().await?;
         let all = queues(&offsets).map(|(topic, _, queue, _)| (topic.to_owned(), queue)).collect();
-        let gone = spans(&heir, all).await?.into_iter().map(|(queue, span)| (queue, 0..span.start)).collect();
+        let gone = sure_spans(&heir, all).await?.into_iter().map(|(queue, span)| (queue, 0..span.start)).collect();
         Ok(in_words(backlogs(&gone, &offsets)))
     }
 
@@ -125,6 +106,36 @@ impl Succession<'_> {
         }
         Ok(counted(&topics))
     }
+}
+
+/// Counts the unread messages that a master has and its heir lacks; `None` if there are none.
+///
+/// # Errors
+/// A member does not answer.
+pub async fn missing(
+    master: &Broker,
+    heir: &Broker,
+    cluster: &str,
+    group: &str,
+) -> Result<Option<Text>, RemotingError> {
+    if heir.log_ends().await?.min_offset.unwrap_or_default()
+        <= master.log_ends().await?.min_offset.unwrap_or_default().max(0)
+    {
+        return Ok(None);
+    }
+    let (mut offsets, delays) = (master.consumer_offsets().await?, master.delay_offsets().await?);
+    let delivered = |level: u32| (level - 1, delays["offsetTable"][level.to_string()].as_i64().unwrap_or_default());
+    offsets.insert(format!("{DELAYED}@delays"), (1..=LEVELS).map(delivered).collect());
+    if may_lack_timers(master, heir).await? {
+        offsets.insert(format!("{TIMER}@timers"), [(0, 0)].into());
+    }
+    let mut all = spans(master, queues_of(master, &offsets).await?).await?;
+    all.retain(|(topic, _), span| !span.is_empty() && !topic.starts_with(REVIVE));
+    let mut found = backlogs(&before_heir(&all, &sure_spans(heir, all.keys().cloned().collect()).await?), &offsets);
+    found.retain(|it| {
+        it.group.is_some() || it.topic.starts_with(RETRY) || is_of_users(&it.topic, cluster, [group].into_iter())
+    });
+    Ok(in_words(found))
 }
 
 /// A broker stores a pending timer again after each roll window, so only messages of that time can be pending.

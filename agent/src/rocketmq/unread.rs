@@ -105,12 +105,14 @@ pub(super) async fn spans(broker: &Broker, queues: BTreeSet<(String, u32)>) -> R
 
 /// Like [`spans`], but a queue counts as empty while retention has not yet moved its start.
 pub(super) async fn sure_spans(broker: &Broker, queues: BTreeSet<(String, u32)>) -> Result<Spans, RemotingError> {
-    let check = |queue: (String, u32)| async move { Ok((broker.has_first_message(&queue.0, queue.1).await?, queue)) };
+    let check = |queue: (String, u32)| async move {
+        broker.has_first_message(&queue.0, queue.1).await.map(|has_first| (has_first, queue))
+    };
     // In this order, because a start that moves between the requests must not vouch for the earlier one.
-    let checks: Result<Vec<_>, RemotingError> =
-        stream::iter(queues.clone()).map(check).buffer_unordered(AT_ONCE).try_collect().await;
+    let checks = stream::iter(queues.clone()).map(check).buffer_unordered(AT_ONCE);
+    let checks: Vec<_> = checks.try_collect().await?;
     let mut all = spans(broker, queues).await?;
-    for (_, queue) in checks?.into_iter().filter(|(has_first, _)| !has_first) {
+    for (_, queue) in checks.into_iter().filter(|(has_first, _)| !has_first) {
         all.entry(queue).and_modify(|span| span.start = span.end);
     }
     Ok(all)

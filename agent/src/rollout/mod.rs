@@ -23,6 +23,7 @@ use rocketmq_agent_domain::{
     cluster_file::choices::Restart,
     desired::Desired,
     health::{
+        reboot,
         report::{HostReport, HostView},
         turn::{Phase, Turn, Verb},
     },
@@ -106,7 +107,8 @@ pub fn spawn(
     // Accept only answers made after this agent announced its turn.
     let peers = peers.with_patience(Patience { fresh: Duration::ZERO, ..Patience::default() });
     let (client, orders, looked) = (Client::new(TIMEOUT), (orders, Orders::default()), Instant::now());
-    let task = Task { path, record, turns, peers, slaves, looked, client, heard: BTreeMap::new(), orders, changed };
+    let (heard, shutdowns) = Default::default();
+    let task = Task { path, record, turns, peers, slaves, looked, client, heard, shutdowns, orders, changed };
     tokio::spawn(task.run(goals, report));
     seen
 }
@@ -122,6 +124,8 @@ struct Task {
     client: Client,
     /// For each host: the time of its last report by its own clock, and when this host first saw that report.
     heard: BTreeMap<HostName, (Timestamp, Instant)>,
+    /// When each host last reported that it shuts down.
+    shutdowns: BTreeMap<HostName, Instant>,
     /// The channel of new orders, and the orders being followed.
     orders: (mpsc::Receiver<Order>, Orders),
     changed: probe::Changed,
@@ -187,7 +191,15 @@ impl Task {
         }
         let said = self.slaves.others().await;
         self.looked = Instant::now();
+        said.values().filter_map(Fact::known).for_each(|report| self.note_shutdown(report));
         said.values().filter_map(Fact::known).any(asks)
+    }
+
+    fn note_shutdown(&mut self, report: &HostReport) {
+        match report.shuts_down() {
+            true => self.shutdowns.insert(report.host.clone(), Instant::now()),
+            false => self.shutdowns.remove(&report.host),
+        };
     }
 
     async fn step(&mut self, goal: &Goal, own: &HostReport, is_asked: bool) {
@@ -230,7 +242,7 @@ impl Task {
         self.record = outcome.record;
         self.publish(goal, outcome.turns);
         if let (Some(record), Act::HandOver) = (&self.record, outcome.act) {
-            self.hand_over(goal, record, own).await;
+            self.hand_over(goal, record).await;
         }
     }
 
@@ -238,6 +250,7 @@ impl Task {
         let mut hosts = self.peers.cluster(own).await.hosts;
         for view in hosts.iter_mut().filter(|view| view.host != own.host && view.unknown_since.is_none()) {
             let Some(report) = &view.report else { continue };
+            self.note_shutdown(report);
             let heard = self.heard.entry(view.host.clone()).or_insert((report.at, Instant::now()));
             if heard.0 != report.at {
                 *heard = (report.at, Instant::now());
@@ -256,13 +269,16 @@ impl Task {
             next.stop.insert(record.instance.clone(), stop);
         }
         self.orders.1.add_to(&mut next);
-        let fences_differ = self.turns.borrow().holds != next.holds;
+        let recent = self.shutdowns.iter().filter(|(_, at)| at.elapsed() < reboot::REMEMBERED);
+        next.shutdowns = recent.map(|(host, _)| host.clone()).collect();
+        let is_news = |before: &Turns| before.holds != next.holds || before.shutdowns != next.shutdowns;
+        let is_news = is_news(&self.turns.borrow());
         self.turns.send_if_modified(|turns| {
             let differs = *turns != next;
             *turns = next;
             differs
         });
-        if fences_differ {
+        if is_news {
             self.changed.notify_one();
         }
     }

@@ -7,7 +7,7 @@ use crate::{
     rocketmq::{backlog, remoting::Broker},
 };
 use rocketmq_agent_domain::{
-    health::{quiescence::WITH_BACKLOG, report::HostReport, turn::Phase},
+    health::{quiescence::WITH_BACKLOG, turn::Phase},
     rocketmq::online::PERMISSION,
     rollout::Record,
     vocabulary::{Fact, Role},
@@ -40,13 +40,12 @@ impl Task {
     }
 
     /// Has another in-sync member elected as master. The next step checks whether that worked.
-    pub(super) async fn hand_over(&self, goal: &Goal, record: &Record, own: &HostReport) {
+    pub(super) async fn hand_over(&self, goal: &Goal, record: &Record) {
         let name = &record.instance;
-        let Some(report) = own.instances.iter().find(|it| it.instance == *name) else { return };
-        let member =
-            |to| goal.desired.brokers.iter().find(|(group, at)| group.as_str() == name.as_str() && at.host == to);
-        let heir = self.orders.1.to().map(|to| member(to.clone()).map(|(_, at)| at.client_address.to_string()));
-        let election = Election { cluster: &goal.desired.cluster, group: name.as_str(), master: &report.address, heir };
+        let mut heirs =
+            goal.desired.instance(name).and_then(|it| it.broker.as_ref()).map_or(Vec::new(), |it| it.others());
+        heirs.retain(|it| self.orders.1.to().is_none_or(|to| *to == it.host));
+        let election = Election { cluster: &goal.desired.cluster, group: name.as_str(), master: record.address, heirs };
         match election.hold(&self.client, &goal.desired.controllers).await {
             Ok(Some(next)) => info!(instance = %name, "{name}: {} is to be its master", next.broker_address),
             Ok(None) => warn!(instance = %name, "{name}: no other member is in sync to be its master"),

@@ -34,6 +34,7 @@ fn task(dir: &Path) -> Task {
         looked,
         client,
         heard,
+        shutdowns: BTreeMap::new(),
         orders,
         changed: Arc::default(),
     }

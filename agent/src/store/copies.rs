@@ -250,6 +250,7 @@ pub(crate) fn launch_for_tests(home: &Path) -> Launch {
         instance: "broker-a".parse().unwrap(),
         role: Role::Master,
         program: "/j".into(),
+        java_release: None,
         arguments: Vec::new(),
         environment: BTreeMap::new(),
         directory: home.to_owned(),

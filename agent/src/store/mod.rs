@@ -24,4 +24,4 @@ pub mod room;
 pub mod scrub;
 pub mod set_aside;
 pub mod state;
-mod timers;
+pub mod timers;

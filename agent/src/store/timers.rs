@@ -49,6 +49,20 @@ pub(super) fn repair(store: &Path, messages: Option<&Files>) -> Result<usize, Lo
     Ok(slots.len())
 }
 
+/// Shows every record of a store's timer log to `see`, oldest first.
+///
+/// # Errors
+/// A file cannot be read, or `see` fails.
+pub fn read_all(store: &Path, mut see: impl FnMut(&Record) -> Result<(), LogError>) -> Result<(), LogError> {
+    let (log, mut seen) = (Files::open(&store.join("timerlog"))?, Ok(()));
+    scan(&log, log.min().unwrap_or_default()..u64::MAX, |_, record| {
+        if seen.is_ok() {
+            seen = see(record);
+        }
+    })?;
+    seen
+}
+
 /// Returns the offset up to which the timer log is whole, and names only messages that exist.
 fn end(log: &Files, messages: Option<&Files>) -> Result<u64, LogError> {
     let before = |start: u64| log.start_of(start.checked_sub(1)?);

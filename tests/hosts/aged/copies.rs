@@ -1,6 +1,6 @@
 //! Tests that a new copy disturbs nobody: on a full disk, over a slow link, and behind retention.
 
-use super::past::{GROUP, create, expire, grow, is_acknowledged, master, send, until_members_agree};
+use super::past::{GROUP, create, expire, fill_to, grow, is_acknowledged, master, send, until_members_agree};
 use crate::{
     commit_logs::{Log, logs_agree},
     lab::Lab,
@@ -10,13 +10,6 @@ use crate::{
     vm::{DATA, Vm, run},
 };
 use std::time::Duration;
-
-fn fill_to(vm: &Vm, percent: u64) {
-    let disk = rustix::fs::statvfs(vm.path(DATA)).unwrap();
-    let used = disk.f_blocks - disk.f_bfree;
-    let more = ((used + disk.f_bavail) * percent / 100 - used) * disk.f_frsize;
-    vm.ok(&["fallocate", "--length", &more.to_string(), &format!("/{DATA}/ballast")]);
-}
 
 fn nft(vm: &Vm, rules: &str) {
     run("ip", &["netns", "exec", &vm.namespace(), "nft", rules]);

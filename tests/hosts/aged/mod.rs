@@ -4,14 +4,13 @@
 //! `RELEASE=COMMIT` runs the claims on a released package.
 
 mod copies;
+mod due;
 mod past;
 pub mod queues;
 mod rewinds;
 
 use crate::{
-    bring_up,
-    campaign::variable,
-    failover, joining,
+    bring_up, failover, joining,
     lab::Lab,
     real::runner::{Suite, claims},
     two_faults::suite,
@@ -19,11 +18,12 @@ use crate::{
 
 fn aged(lab: Lab) -> Lab {
     let hours: Vec<String> = (0..24).map(|hour| format!("{hour:02}")).collect();
-    let lab = lab.with_key(&format!("mappedFileSizeCommitLog = 8388608\ndeleteWhen = \"{}\"", hours.join(";")));
-    match variable("RELEASE") {
-        Some(commit) => lab.of_release(&commit),
-        None => lab,
-    }
+    lab.with_key(&format!("mappedFileSizeCommitLog = 8388608\ndeleteWhen = \"{}\"", hours.join(";")))
+        .of_chosen_release()
+}
+
+fn with_short_window(lab: Lab) -> Lab {
+    lab.with_timers().with_key(&format!("timerRollWindowSlot = {}", due::WINDOW))
 }
 
 fn readme(version: &'static str) -> Lab {
@@ -33,6 +33,32 @@ fn readme(version: &'static str) -> Lab {
 fn with_small_disks(lab: Lab) -> Lab {
     lab.vms.iter().for_each(|vm| vm.disk.replace(2 << 30));
     lab
+}
+
+/// The suites about what falls due.
+pub fn of_timers() -> Vec<Suite<Lab>> {
+    vec![
+        suite!(
+            "due-full",
+            with_small_disks(readme("5.5.0").with_timers()),
+            due::what_falls_due_on_a_full_disk_arrives_when_it_has_room
+        ),
+        suite!("due-long", with_short_window(readme("5.5.0")), due::long_timers_survive_two_switchovers),
+        Suite {
+            name: "due-elected",
+            lab: || with_short_window(aged(Lab::with_defaults("5.5.0", "controller", &["vm1", "vm2", "vm3"]))),
+            claims: claims![Lab:
+                failover::init_sets_up_two_hosts_and_a_witness,
+                due::long_timers_survive_two_switchovers,
+                bring_up::stopping_the_hosts_leaves_no_abort_file,
+            ],
+        },
+        suite!(
+            "due-acting",
+            readme("5.5.0").with_timers().with_acting_slaves(),
+            due::a_restart_beside_an_acting_slave_loses_no_timer
+        ),
+    ]
 }
 
 pub fn suites() -> Vec<Suite<Lab>> {

@@ -4,7 +4,7 @@ use crate::{
     commit_logs::Log,
     lab::Lab,
     real::{LONG, made, poll, until},
-    vm::{self, DATA},
+    vm::{self, DATA, Vm},
 };
 use rocketmq_agent::rocketmq::remoting::{Broker, OutgoingMessage, SendStatus, TOOLS_CONSUMER_GROUP, TopicConfig};
 use std::{
@@ -79,6 +79,14 @@ pub fn grow(lab: &Lab, group: &str, mebibytes: u64) {
         let end = lab.wait(broker.max_offset(topic, 0)).unwrap();
         lab.wait(broker.set_offset(TOOLS_CONSUMER_GROUP, topic, 0, end)).unwrap();
     }
+}
+
+/// Fills a host's data disk with the file `ballast`.
+pub fn fill_to(vm: &Vm, percent: u64) {
+    let disk = rustix::fs::statvfs(vm.path(DATA)).unwrap();
+    let used = disk.f_blocks - disk.f_bfree;
+    let more = ((used + disk.f_bavail) * percent / 100 - used) * disk.f_frsize;
+    vm.ok(&["fallocate", "--length", &more.to_string(), &format!("/{DATA}/ballast")]);
 }
 
 /// Lets retention delete all but the newest files of a member's log.

@@ -10,7 +10,7 @@ use crate::{
     vm,
 };
 
-fn switch_over(lab: &Lab) {
+pub(super) fn switch_over(lab: &Lab) {
     let heir = slave_host(lab);
     println!("{}", ok(&lab.vms[0], &format!("group switchover {GROUP} --yes")));
     lab.until_ready();

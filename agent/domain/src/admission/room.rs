@@ -32,10 +32,14 @@ pub fn limit(desired: &Desired) -> u64 {
 }
 
 impl Disk {
-    /// Returns why so many bytes of messages do not fit. RocketMQ rounds the used part up to a whole percent.
+    /// Returns how many bytes fit below a limit. RocketMQ rounds the used part up to a whole percent.
+    pub fn room(self, limit: u64) -> u64 {
+        ((self.used + self.available) / 100 * limit.saturating_sub(1)).saturating_sub(self.used)
+    }
+
+    /// Returns why so many bytes of messages do not fit.
     pub fn lacks_room(self, messages: u64, limit: u64) -> Option<Cause> {
-        let free = ((self.used + self.available) / 100 * limit.saturating_sub(1)).saturating_sub(self.used);
-        let needed = messages + messages / SHARE_OF_QUEUES;
+        let (free, needed) = (self.room(limit), messages + messages / SHARE_OF_QUEUES);
         (free < needed)
             .then(|| NO_ROOM_FOR_RESYNC.with(&[("free", &Size(free)), ("needed", &Size(needed)), ("limit", &limit)]))
     }

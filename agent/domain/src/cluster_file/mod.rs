@@ -81,6 +81,8 @@ pub struct ClusterFile {
     pub agent_port: Option<At<u16>>,
     /// `rollout.restart`.
     pub restart: Option<At<Restart>>,
+    /// `rollout.after_updates`.
+    pub after_updates: Option<At<bool>>,
     /// `supervision.on_hang`.
     pub on_hang: Option<At<OnHang>>,
     /// `supervision.hang_after`.
@@ -117,6 +119,8 @@ pub struct ClusterFile {
     pub sync: Option<At<SyncPolicy>>,
     /// `broker.acting`.
     pub acting: Option<At<bool>>,
+    /// `broker.alone_on_4x`.
+    pub alone_on_4x: Option<At<bool>>,
     /// `[acl]`.
     pub acl: Option<AclFile>,
     /// `[proxy]`.

@@ -232,12 +232,20 @@ const SYNC: &[Key] = &[
     ),
 ];
 
-const ROLLOUT: &[Key] = &[key(
-    "restart",
-    Kind::Text,
-    "`manual`",
-    "What the agent does about an instance that runs with an older configuration. `manual`: it reports the instance. `auto`: it restarts the instance as part of a roll-out: NameServers, then brokers, each slave before its master, one at a time in the whole cluster. It does so only while every host has the same cluster file and every other instance is ready. A master is drained before its restart, and in `2m-2s-sync` also before that of its slave. `init` writes `auto`, and `upgrade` restarts with either value.",
-)];
+const ROLLOUT: &[Key] = &[
+    key(
+        "restart",
+        Kind::Text,
+        "`manual`",
+        "What the agent does about an instance that runs with an older configuration. `manual`: it reports the instance. `auto`: it restarts the instance as part of a roll-out: NameServers, then brokers, each slave before its master, one at a time in the whole cluster. It does so only while every host has the same cluster file and every other instance is ready. A master is drained before its restart, and in `2m-2s-sync` also before that of its slave. `init` writes `auto`, and `upgrade` restarts with either value.",
+    ),
+    key(
+        "after_updates",
+        Kind::Flag,
+        "`false`",
+        "An instance has a pending restart two minutes after an update has replaced its Java or libc. With `restart = \"auto\"`, the agents then restart it. Otherwise they only warn (`java-replaced`).",
+    ),
+];
 
 const SUPERVISION: &[Key] = &[
     key(

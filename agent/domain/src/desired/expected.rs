@@ -9,13 +9,18 @@ use crate::{
         timeline::{FIRST, Timeline},
     },
     rocketmq::{
-        acl, flush,
+        acl,
+        flush::{self, Flush},
         online::{Live, OnlineKey, live, unnamed},
+        properties, timers,
     },
     topology::{Host, Topology},
     vocabulary::{BrokerName, HostName, Role, Size, Version},
 };
-use std::{collections::BTreeMap, net::SocketAddr};
+use std::{
+    collections::{BTreeMap, BTreeSet},
+    net::SocketAddr,
+};
 
 /// The last release that is known to ask the controllers before it drops a slave. 5.5.0 and 5.5.1 do not.
 const LAST_TO_ASK: Version = Version::new(5, 3, 3);
@@ -77,11 +82,14 @@ pub struct ExpectedBroker {
     pub sync: bool,
     /// How many members must have a message before its send is answered, if sends wait. The master counts.
     pub in_sync: usize,
-    /// What a sync master does without its slave. `None` for other brokers, and for releases that cannot change this
-    /// online.
+    /// What a sync master does without its slave. `None` for other brokers, and on 4.x without `broker.alone_on_4x`.
     pub replicas: Option<SyncPolicy>,
     /// It starts with SYNC_FLUSH, and the agent switches a placed master online. `config` does not have these lines.
     pub manages_flush: bool,
+    /// A process of 4.x may go on alone, if it was started with SYNC_FLUSH.
+    pub alone_on_4x: bool,
+    /// The agent sets [`timers::RETRY`]. `config` does not have that line.
+    pub retries_timers: bool,
     /// The expected values of the keys that a broker takes without a restart.
     pub live: Live,
     /// The defaults of the other such keys. A different value only causes a warning.
@@ -100,6 +108,11 @@ impl ExpectedBroker {
     /// Returns whether the slave of its group stands in for a lost master.
     pub fn is_acting(&self) -> bool {
         self.is_set(conf::ACTING, "true")
+    }
+
+    /// Returns whether a broker of 5.x keeps its timers in a wheel.
+    pub fn has_timer_wheel(&self) -> bool {
+        !self.is_set("timerWheelEnable", "false") && !self.is_set("timerRocksDBEnable", "true")
     }
 
     fn is_set(&self, key: &str, value: &str) -> bool {
@@ -124,6 +137,23 @@ impl ExpectedBroker {
     pub fn others(&self) -> Vec<&Partner> {
         let elected = self.elections.iter().flat_map(|elections| &elections.others);
         self.partners.iter().chain(elected).collect()
+    }
+
+    /// Counts the other members on these hosts as drained.
+    pub fn spare(&mut self, hosts: &BTreeSet<HostName>) {
+        let elected = self.elections.iter_mut().flat_map(|elections| &mut elections.others);
+        self.partners.iter_mut().chain(elected).for_each(|it| it.is_drained |= hosts.contains(&it.host));
+    }
+
+    /// Returns the lines of broker.conf that the agent adds. They are not in the fingerprint, so a new agent restarts
+    /// no broker for them.
+    pub(super) fn added_lines(&self) -> String {
+        let flush = match Flush::of(&self.config) {
+            _ if self.manages_flush => flush::lines(),
+            Some(Flush::Sync) if self.alone_on_4x => flush::line_of_the_file(),
+            _ => String::new(),
+        };
+        flush + &if self.retries_timers { properties::line(timers::RETRY.name(), "true") } else { String::new() }
     }
 
     /// Returns the number of its group's timeline.
@@ -197,9 +227,9 @@ pub(super) fn broker(
     let sync = placement.mode_of(topology, seat).waits_for_slave();
     // RocketMQ lets the last member of such a group acknowledge alone, and tells nobody before.
     let may_be_alone = elections.as_ref().is_some_and(|it| it.by_controllers && it.least == 1);
-    let is_told = sync && seat.role() == Role::Master && version.is_5();
+    let is_told = sync && seat.role() == Role::Master && (version.is_5() || topology.alone_on_4x);
     // Values with a secret key are not compared. If the key is wrong, the broker rejects it.
-    let config = lines.iter().filter(|(_, value)| !acl::has_secret(value)).cloned().collect();
+    let config: BTreeMap<_, _> = lines.iter().filter(|(_, value)| !acl::has_secret(value)).cloned().collect();
     let named = topology.named_group(&seat.group);
     ExpectedBroker {
         cluster: topology.name.to_string(),
@@ -218,6 +248,8 @@ pub(super) fn broker(
         in_sync: topology.in_sync,
         replicas: is_told.then_some(topology.sync),
         manages_flush: (sync || may_be_alone) && flush::is_left_open(&config),
+        alone_on_4x: sync && topology.alone_on_4x,
+        retries_timers: version >= timers::FIRST_TO_RETRY && !config.contains_key(timers::RETRY.name()),
         live: live(version, &config),
         unnamed: unnamed(version, &config),
         config,

@@ -85,6 +85,9 @@ pub struct Launch {
     pub role: Role,
     /// Absolute path of the `java` program.
     pub program: PathBuf,
+    /// The major version of a Java that may stand in when an update has moved `program`; `None` with `java_home`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub java_release: Option<u16>,
     /// Its arguments, one each. No shell reads them.
     pub arguments: Vec<String>,
     /// The whole environment of the process; it inherits nothing.

@@ -77,6 +77,15 @@ impl JarFile {
     }
 }
 
+/// Where a host is in a reboot.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum Reboot {
+    /// systemd is about to stop the instances.
+    Shutdown,
+    /// The host has booted since, and its masters have not taken sends yet.
+    Return,
+}
+
 /// Everything that one host should have.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Desired {
@@ -111,6 +120,10 @@ pub struct Desired {
     pub limits: Limits,
     /// Why the host is drained; `None` if it is not.
     pub drained: Option<Drained>,
+    /// Only the running agent knows this.
+    pub reboot: Option<Reboot>,
+    /// An instance whose Java or libc was replaced has a pending restart.
+    pub restarts_after_updates: bool,
     /// Folders, parents first.
     pub directories: Vec<Directory>,
     pub files: Vec<RenderedFile>,
@@ -179,6 +192,8 @@ pub fn desired(
         releases,
         distributions: folders::distributions(&host.base_dir),
         acl: topology.acl.clone(),
+        reboot: None,
+        restarts_after_updates: topology.after_updates,
         controllers,
         namesrvs: site.namesrvs,
         over_tls: site.over_tls,

@@ -14,7 +14,7 @@ use super::{
 };
 use crate::{
     placement::Placement,
-    rocketmq::{acl::PLAIN_ACL, flush, online::live_key},
+    rocketmq::{acl::PLAIN_ACL, online::live_key},
     topology::{Host, Jar, JvmSettings, Topology},
     vocabulary::{InstanceName, Limits, Role, Version, hex},
 };
@@ -120,10 +120,7 @@ impl<'t> Site<'t> {
         let version = self.version(part);
         let mut text =
             if part.role == Role::Proxy { conf::json(version, &part.lines) } else { conf::text(&part.lines) };
-        if part.broker.as_ref().is_some_and(|broker| broker.manages_flush) {
-            // These lines are not in the fingerprint, so that a new agent restarts no broker for them.
-            text += &flush::lines();
-        }
+        text.extend(part.broker.as_ref().map(ExpectedBroker::added_lines));
         let logback = logback::logback(version, part.role);
         let logback = logback.map(|(file, text)| RenderedFile::new(folders.conf().join(file), text));
         [RenderedFile::new(folders.conf().join(names(part.role).0), text)].into_iter().chain(logback).collect()
@@ -171,6 +168,7 @@ impl<'t> Site<'t> {
             instance: part.name.clone(),
             role,
             program: self.facts.java.program.clone(),
+            java_release: self.host.java_home.is_none().then_some(self.facts.java.release),
             arguments,
             environment: environment(folders),
             directory: folders.home.clone(),

@@ -4,7 +4,8 @@
 use super::{
     Findings,
     access::Access,
-    delays, disk, durability,
+    delays, disk,
+    durability::{self, Running},
     facts::{BrokerFacts, HaConnection, PairFacts, PartnerFacts, Runtime},
     finding,
     in_sync::Lag,
@@ -95,8 +96,10 @@ fn judge_config(expected: &ExpectedBroker, facts: &BrokerFacts, report: &mut Ins
         }
     };
     let waits_for: Option<usize> = effective.get(IN_SYNC_REPLICAS).and_then(|count| count.parse().ok());
-    let is_lowered = waits_for.is_some_and(|count| count < expected.in_sync);
-    report.sync_lowered = expected.replicas.filter(|it| *it == SyncPolicy::Available).map(|_| is_lowered);
+    let by_role = waits_for.is_none() && Running::of(effective).is_some_and(Running::is_alone);
+    let is_lowered = by_role || waits_for.is_some_and(|count| count < expected.in_sync);
+    let policy = durability::policy(expected, effective);
+    report.sync_lowered = policy.filter(|it| *it == SyncPolicy::Available).map(|_| is_lowered);
     for (key, wanted) in &expected.config {
         let found = effective.get(key);
         if key == IN_SYNC_REPLICAS && report.sync_lowered == Some(true) {
@@ -104,6 +107,8 @@ fn judge_config(expected: &ExpectedBroker, facts: &BrokerFacts, report: &mut Ins
                 Some(count) if count > 1 => finding::SYNC_LOWERED_TO.with(&[("key", key), ("count", &count)]),
                 _ => finding::SYNC_LOWERED.with(&[("key", key)]),
             });
+        } else if key == OnlineKey::BrokerRole.name() && by_role && report.sync_lowered == Some(true) {
+            findings.reasons.push(finding::SYNC_LOWERED_BY_ROLE.with(&[]));
         } else if found != Some(wanted) && !expected.is_of_quorum(key) {
             let found = found.map_or("nothing".to_owned(), |value| format!("\"{value}\""));
             let values: [(&str, &dyn Display); 3] = [("key", key), ("found", &found), ("wanted", wanted)];
@@ -129,7 +134,7 @@ fn tell_of_sends(expected: &ExpectedBroker, facts: &BrokerFacts, findings: &mut 
     if !expected.sync || 1 + there.count() >= expected.in_sync {
         return;
     }
-    match expected.replicas {
+    match facts.config.known().map_or(expected.replicas, |config| durability::policy(expected, config)) {
         Some(SyncPolicy::Available) => {}
         Some(SyncPolicy::Strict) => {
             findings.warnings.push(finding::SYNC_STRICT.with(&[]));

@@ -7,10 +7,11 @@ use super::{
     finding,
 };
 use crate::{
+    cluster_file::choices::SyncPolicy,
     desired::ExpectedBroker,
     rocketmq::{
         flush::{self, Flush},
-        online::IN_SYNC_REPLICAS,
+        online::{IN_SYNC_REPLICAS, OnlineKey},
     },
     vocabulary::{Cause, Fact, Timestamp},
 };
@@ -21,20 +22,35 @@ use std::{collections::BTreeMap, fmt::Display, time::Duration};
 /// (`CommitLog.asyncPutMessage`, 5.5.0). Clients give up on a send after 3 s.
 const IN_FLIGHT: Duration = Duration::from_secs(5);
 
+const ROLE: OnlineKey = OnlineKey::BrokerRole;
+const SYNC_MASTER: &str = "SYNC_MASTER";
+const ASYNC_MASTER: &str = "ASYNC_MASTER";
+
+/// Returns what a running sync master does without its slave; `None` for a process of 4.x that cannot go on alone.
+pub fn policy(expected: &ExpectedBroker, config: &BTreeMap<String, String>) -> Option<SyncPolicy> {
+    let may_switch_role = expected.alone_on_4x && flush::started_with_sync(config);
+    expected.replicas.filter(|_| config.contains_key(IN_SYNC_REPLICAS) || may_switch_role)
+}
+
 /// What a sync master runs with.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Running {
     /// `None` if the process must not be switched.
     pub flush: Option<Flush>,
-    /// How many members must have a message. A sync master of 4.x always waits for one slave.
+    /// How many members must have a message. On 4.x the role says whether that is two or one.
     pub waits_for: u32,
 }
 
 impl Running {
     /// Reads a broker's reported configuration; `None` if the process is no sync master.
     pub fn of(config: &BTreeMap<String, String>) -> Option<Self> {
-        config.get("brokerRole").filter(|role| *role == "SYNC_MASTER")?;
-        let waits_for = config.get(IN_SYNC_REPLICAS).map_or(Some(2), |count| count.parse().ok())?;
+        let waits_for = match (config.get(ROLE.name())?.as_str(), config.get(IN_SYNC_REPLICAS)) {
+            (SYNC_MASTER, Some(count)) => count.parse().ok()?,
+            (SYNC_MASTER, None) => 2,
+            // Only the file of a sync member has the marker.
+            (ASYNC_MASTER, None) if flush::started_with_sync(config) => 1,
+            _ => return None,
+        };
         Some(Self { flush: Flush::of(config).filter(|_| flush::is_switchable(config)), waits_for })
     }
 
@@ -72,6 +88,20 @@ impl Slaves {
 pub enum Step {
     Flush(Flush),
     WaitFor(u32),
+}
+
+impl Step {
+    /// Returns the key and value for a master that runs with `config`. 4.x reads its role for each send
+    /// (`CommitLog.handleHA` and `submitReplicaRequest`, 4.5.2-4.9.7).
+    pub fn key(self, config: &BTreeMap<String, String>) -> (OnlineKey, String) {
+        match self {
+            Self::Flush(flush) => (OnlineKey::FlushDiskType, flush.name().to_owned()),
+            Self::WaitFor(count) if config.contains_key(IN_SYNC_REPLICAS) => {
+                (OnlineKey::InSyncReplicas, count.to_string())
+            }
+            Self::WaitFor(count) => (ROLE, if count > 1 { SYNC_MASTER } else { ASYNC_MASTER }.to_owned()),
+        }
+    }
 }
 
 /// Returns the next step. `wanted` is the number of members that the sync policy asks for, if it asks for a change.

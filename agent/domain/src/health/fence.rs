@@ -12,7 +12,7 @@ use super::{
     turn::Hold,
 };
 use crate::{
-    desired::{ExpectedBroker, Instance},
+    desired::{ExpectedBroker, Instance, Reboot},
     vocabulary::{Cause, Fact, Role},
 };
 use serde::{Deserialize, Serialize};
@@ -22,8 +22,8 @@ use std::{collections::BTreeSet, time::Duration};
 /// (`ClientConfig.pollNameServerInterval`, 4.5-5.5.0). One that has read further than this master's log would skip new
 /// messages.
 pub const SETTLES: Duration = Duration::from_secs(60);
-/// The longest time that a started master stays fenced because it has no slave. With `strict`, and on 4.x, it never goes
-/// on alone; its clients then get RocketMQ's own answer.
+/// The longest time that a started master stays fenced because it has no slave. With `strict`, and by default on 4.x,
+/// it never goes on alone; its clients then get RocketMQ's own answer.
 const LONGEST_WAIT: Duration = Duration::from_secs(120);
 
 /// A reason why the agent keeps sends from a broker.
@@ -33,6 +33,7 @@ pub enum Fence {
     /// It or its slave restarts or stops, it hands its group over, or its group changes its mode.
     Restart,
     HostDrain,
+    Shutdown,
     /// Its group leaves the cluster.
     Retiring,
     /// It lacks the topics of the other masters.
@@ -74,11 +75,19 @@ pub struct Facts {
     /// What its turn in a roll-out asks for.
     pub hold: Option<Hold>,
     pub is_host_drained: bool,
+    pub reboot: Option<Reboot>,
     pub is_new: bool,
     pub is_disk_full: bool,
     /// It was promoted, and has not taken sends since.
     pub is_promoted: bool,
     pub is_unverified: bool,
+}
+
+impl Facts {
+    /// Returns what counts for broker.conf. After a boot, a master takes sends also without its agent.
+    pub fn for_file(self) -> Self {
+        Self { reboot: self.reboot.filter(|it| *it != Reboot::Shutdown), ..self }
+    }
 }
 
 /// What is known about a broker's process. The default describes one that has not answered yet.
@@ -127,10 +136,13 @@ pub fn reasons(instance: &Instance, facts: Facts, process: Process) -> Fences {
     let Some(broker) = &instance.broker else { return Fences::new() };
     // An elected member of a drained host hands its group over instead.
     let (is_master, may_lead) = (instance.launch.role == Role::Master, instance.launch.role != Role::Slave);
-    let is_held = facts.hold.is_some_and(|hold| hold == Hold::Throughout || !process.is_able);
+    let returns = is_master && broker.sync && facts.reboot == Some(Reboot::Return);
+    let hold = facts.hold.or(returns.then_some(Hold::UntilAble));
+    let is_held = hold.is_some_and(|hold| hold == Hold::Throughout || !process.is_able);
     let all = [
         (Fence::Restart, may_lead && (is_held || broker.is_converting)),
         (Fence::HostDrain, is_master && facts.is_host_drained),
+        (Fence::Shutdown, may_lead && facts.reboot == Some(Reboot::Shutdown)),
         (Fence::Retiring, may_lead && broker.is_retiring),
         (Fence::New, is_master && facts.is_new),
         (Fence::DiskFull, facts.is_disk_full),

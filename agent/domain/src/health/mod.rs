@@ -2,6 +2,7 @@
 //! what was found. Out: reasons that a person can act on; no reason means ready.
 
 pub mod access;
+pub mod acks;
 pub mod advice;
 pub(crate) mod broker;
 pub mod cluster;
@@ -29,6 +30,7 @@ pub mod permission;
 mod pressure;
 mod proxy;
 pub mod quiescence;
+pub mod reboot;
 pub mod recovery;
 mod registration;
 pub mod report;

@@ -322,6 +322,10 @@ impl HostReport {
         (self.placement != other.placement).then_some(finding::OTHER_PLACEMENT)
     }
 
+    pub fn shuts_down(&self) -> bool {
+        self.instances.iter().flat_map(|it| &it.reasons).any(|it| finding::HOST_SHUTDOWN.is(it))
+    }
+
     /// Returns the report for an agent that stops everything. Load balancers must not wait until the last JVM is gone.
     pub fn ending(mut self) -> Self {
         self.ready = false;

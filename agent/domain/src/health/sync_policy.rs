@@ -2,15 +2,15 @@
 //! master must wait for. On 5.x, a master with fewer than inSyncReplicas - 1 slaves delays every send by `slaveTimeout`
 //! (3 s) and does not answer SEND_OK (`CommitLog.handleHA`). With inSyncReplicas = 1 it answers at once.
 //!
-//! An unknown state changes nothing, and neither does a single look. The only memory is since when the same state was
-//! seen. An agent that restarts therefore only waits a little longer.
+//! An unknown state changes nothing. The only memory is since when the same state was seen, so an agent that restarts
+//! only waits a little longer. While messages wait for a slave, [`super::acks`] decides sooner.
 
 use super::turn::Phase;
 use crate::{
     health::{
         facts::{BrokerFacts, HaConnection, PairFacts},
         in_sync::Lag,
-        report::HostReport,
+        report::{HostReport, State},
     },
     vocabulary::{Fact, HostName, InstanceName, Role},
 };
@@ -28,10 +28,12 @@ pub enum Away {
     ComesBack,
     /// Neither its agent nor the slave answers, or it is too far behind to acknowledge.
     Gone,
+    /// Its agent reports that it was told to stop, outside a roll-out.
+    Stopped,
 }
 
 impl Away {
-    const ALL: [Self; 3] = [Self::Restarts, Self::ComesBack, Self::Gone];
+    const ALL: [Self; 4] = [Self::Restarts, Self::ComesBack, Self::Gone, Self::Stopped];
 
     /// Returns how long this may last before the master goes on alone.
     fn patience(self) -> Duration {
@@ -41,6 +43,7 @@ impl Away {
             // In a test, a crashed slave replicated again within 30 s.
             Self::ComesBack => 60,
             Self::Gone => 10,
+            Self::Stopped => 0,
         })
     }
 }
@@ -84,6 +87,7 @@ pub fn slave_of(facts: &BrokerFacts, pair: &PairFacts, instance: &InstanceName, 
             let turn = own.and_then(|it| it.rollout.as_ref());
             Slave::Away(match (turn, host, partner) {
                 (Some(turn), ..) if turn.phase.is_in_flight() || turn.phase == Phase::Announced => Away::Restarts,
+                _ if own.is_some_and(|it| it.state == State::Stopping || it.is_held()) => Away::Stopped,
                 (_, None, Fact::Unknown(_)) => Away::Gone,
                 _ => Away::ComesBack,
             })
@@ -123,7 +127,7 @@ pub struct Track {
     last: Option<Duration>,
     /// For each level of [`Away`]: since when too few slaves have been there, without those that are away at that level or
     /// a worse one.
-    away: [Option<Duration>; 3],
+    away: [Option<Duration>; 4],
     /// Since when more slaves have caught up than the master waits for.
     back: Option<Duration>,
 }

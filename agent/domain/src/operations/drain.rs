@@ -64,9 +64,11 @@ pub(super) fn can_go(host: &HostName, facts: &Facts<'_>, memory: &mut Memory) ->
     // All masters are watched at once, so that their times run side by side.
     let masters = placement.masters_on(host).map(|group| clients_have_left(group, host, is_fenced, facts, memory));
     masters.collect::<Vec<_>>().into_iter().collect::<Result<(), _>>()?;
-    let is_told = topology.needs_every_slave() && topology.version.is_5() && topology.sync == SyncPolicy::Available;
+    let is_told = topology.needs_every_slave() && topology.sync == SyncPolicy::Available;
+    let is_told = is_told && (topology.version.is_5() || topology.alone_on_4x);
     for (group, master) in placement.slaves_on(host).filter(|(_, it)| is_told && !placement.drained.contains_key(*it)) {
-        if facts.instance(group.as_str(), master)?.sync_lowered != Some(true) {
+        // A process of 4.x says nothing if it cannot go on alone.
+        if !facts.instance(group.as_str(), master)?.sync_lowered.unwrap_or(!topology.version.is_5()) {
             return Err(finding::WAITS_FOR_SLAVE.with(&[("group", group), ("host", host)]).into());
         }
     }

@@ -58,6 +58,10 @@ impl Outline {
         if *port_offset > 0 {
             text += &ports(*mode, *port_offset);
         }
+        if mode.waits_for_slave() && !version.is_5() {
+            text += if *port_offset > 0 { "" } else { "\n[broker]\n" };
+            text += "alone_on_4x = true  # a master without its slave waits for its disk, and still answers SEND_OK\n";
+        }
         for OutlinedHost { name, address, zone } in hosts {
             text += &format!("\n[[host]]\nname = \"{name}\"\naddress = \"{address}\"\n");
             text += &zone.as_ref().map(|zone| format!("zone = \"{zone}\"\n")).unwrap_or_default();

@@ -54,6 +54,11 @@ findings! {
     INSTALL_FAILED: "install-failed",
         "{why}", "correct {source} and {sum} in cluster.toml"
         => "安装失败：{why}", "改正 cluster.toml 中的 {source} 和 {sum}";
+    NO_ROOM_FOR_INSTALL: "install-failed",
+        "{path} is not installed: it may need {needed}, but only {free} fit on its disk. At {limit} %, brokers delete unexpired messages",
+        "free space on that disk, for example by deleting releases that no instance runs"
+        => "没有安装 {path}：它可能需要 {needed}，但它的磁盘只放得下 {free}。使用率到 {limit} % 时，broker 会删除未过期的消息",
+        "在那块磁盘上腾出空间，例如删除没有实例使用的版本";
     DISTRIBUTION_UNKNOWN: "distribution-unknown",
         "{path}: {why}", ""
         => "不知道 {path} 中有没有 RocketMQ：{why}", "";

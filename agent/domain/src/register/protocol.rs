@@ -20,7 +20,9 @@ impl Protocol {
     pub const CONVERSIONS: Self = Self(5);
     /// The comparison and repair of queues.
     pub const QUEUES: Self = Self(6);
-    pub const OWN: Self = Self::QUEUES;
+    /// Drains at a shutdown, orphaned timers, `broker.alone_on_4x` and `rollout.after_updates`.
+    pub const REBOOTS: Self = Self(7);
+    pub const OWN: Self = Self::REBOOTS;
 
     /// Returns the protocol of an agent that names none, from whether it reads timelines, fences, and names its boot.
     pub fn of_signs(signs: [bool; 3]) -> Self {

@@ -9,10 +9,12 @@
 
 mod copies;
 pub mod finding;
+mod orphans;
 mod progress;
 mod record;
 
 pub use copies::Copies;
+pub use orphans::{Orphans, revival};
 pub use progress::{Progress, Settled};
 pub use record::Record;
 

@@ -48,6 +48,16 @@ pub fn lines() -> String {
     [KEY, MARKER].map(|key| properties::line(key, Flush::Sync.name())).concat()
 }
 
+/// Returns the line that marks a broker whose cluster file sets SYNC_FLUSH. The agent does not switch it.
+pub fn line_of_the_file() -> String {
+    properties::line(MARKER, "SYNC_FLUSH of the cluster file")
+}
+
+/// Returns whether a running broker is known to have started with SYNC_FLUSH.
+pub fn started_with_sync(running: &BTreeMap<String, String>) -> bool {
+    running.contains_key(MARKER)
+}
+
 /// Returns whether a running broker was started with [`lines`].
 pub fn is_switchable(running: &BTreeMap<String, String>) -> bool {
     running.get(MARKER).is_some_and(|value| value == Flush::Sync.name())

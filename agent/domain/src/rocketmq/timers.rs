@@ -5,7 +5,15 @@
 //! slot can name a record that is gone. The next record of that second then links to itself, and the broker follows this
 //! list until its heap is full.
 
+use super::online::OnlineKey;
+use crate::vocabulary::{Timestamp, Version};
 use std::{collections::BTreeMap, ops::Range};
+
+/// Without this key, a broker drops a timer that it cannot store in three tries: on a full disk, or as an acting slave.
+/// POP's redeliveries are timers too (`TimerDequeuePutMessageService`).
+pub const RETRY: OnlineKey = OnlineKey::TimerEnableRetryUntilSuccess;
+/// The first release that has [`RETRY`].
+pub const FIRST_TO_RETRY: Version = Version::new(5, 3, 3);
 
 /// The size of a record in bytes.
 pub const RECORD: usize = 52;
@@ -15,6 +23,8 @@ pub const SLOT: usize = 32;
 const BLANK: u32 = 0xBBCC_DDEE ^ (1_880_681_586 + 8);
 /// The flag of a record that cancels another one.
 const CANCELS: u32 = 4;
+/// The flag of a record in whose slot the broker stores the message again, instead of delivering it.
+const ROLLS: u32 = 2;
 
 fn number<const N: usize>(bytes: &[u8], at: usize) -> Option<[u8; N]> {
     bytes.get(at..)?.first_chunk().copied()
@@ -36,6 +46,9 @@ pub struct Record {
     /// Where the commit log has its message.
     pub message: Range<u64>,
     pub cancels: bool,
+    pub rolls: bool,
+    /// The time of its slot.
+    pub slot: Timestamp,
 }
 
 impl Entry {
@@ -43,12 +56,15 @@ impl Entry {
     pub fn read(bytes: &[u8]) -> Self {
         let int = |at| number(bytes, at).map(u32::from_be_bytes);
         let offset = |at| number(bytes, at).and_then(|it| u64::try_from(i64::from_be_bytes(it)).ok());
+        let delay = number(bytes, 24).map_or(0, i32::from_be_bytes);
         match (int(0), int(12), offset(28).zip(int(36))) {
             (_, Some(BLANK), _) => Self::Blank,
             (Some(size), Some(flags @ ..16), Some((at, length))) if size as usize == RECORD => Self::Record(Record {
                 previous: offset(4),
                 message: at..at + u64::from(length),
                 cancels: flags & CANCELS != 0,
+                rolls: flags & ROLLS != 0,
+                slot: Timestamp(offset(16).unwrap_or_default().saturating_add_signed(delay.into())),
             }),
             _ => Self::End,
         }

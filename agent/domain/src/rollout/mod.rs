@@ -26,7 +26,7 @@ use crate::{
         turn::{Hold, Phase, Turn, Verb},
     },
     rocketmq::online::PERMISSION,
-    vocabulary::{InstanceName, Role},
+    vocabulary::{HostName, InstanceName, Role},
 };
 use std::{
     collections::{BTreeMap, BTreeSet},
@@ -61,6 +61,8 @@ pub struct Turns {
     pub stop: BTreeMap<InstanceName, Stop>,
     /// Instances that may start again at once, although an operator stopped them or they failed too often.
     pub start: BTreeSet<InstanceName>,
+    /// The hosts of other members that have announced their shutdown.
+    pub shutdowns: BTreeSet<HostName>,
 }
 
 /// Returns whether a broker of an earlier agent needs a restart that only an operator can order. With `auto`, a pending

@@ -7,6 +7,7 @@ mod gate;
 pub mod quorum;
 mod registration;
 mod replication;
+mod timers;
 
 pub use gate::Fencing;
 pub use replication::needs_hosts;
@@ -52,6 +53,8 @@ pub struct Facts<'f> {
     pub hosts: &'f BTreeMap<HostName, Fact<HostReport>>,
     /// This host hears no majority of three or more config hosts.
     pub is_in_minority: bool,
+    /// How many members still acknowledge, if a slave has stopped to ([`crate::health::acks`]).
+    pub acknowledging: Option<u32>,
 }
 
 impl Facts<'_> {
@@ -147,6 +150,7 @@ pub fn plan(facts: &Facts<'_>, memory: &Memory, config: &Config) -> Vec<Action> 
     let mut actions = memory.gate.plan(facts, config);
     actions.extend(memory.replication.plan(facts, config));
     actions.extend(keys(facts, memory.keys.as_ref(), config));
+    actions.extend(timers::plan(facts, config));
     actions.extend((memory.registration.is_due(facts.now) && facts.is_of_release()).then_some(Action::Register));
     actions
 }

@@ -6,20 +6,22 @@ use crate::{
     cluster_file::choices::SyncPolicy,
     desired::ExpectedBroker,
     health::{
+        acks::Acks,
         cut_off::is_lowered,
-        durability::{Running, Shared, Slaves, Step, next},
+        durability::{Running, Shared, Slaves, Step, next, policy},
         facts::{BrokerFacts, MemberFacts},
         sync_policy::{Slave, Track, is_far_behind, slave_of},
     },
-    rocketmq::{flush::Flush, online::IN_SYNC_REPLICAS},
+    rocketmq::flush::Flush,
     vocabulary::Fact,
 };
 use std::time::Duration;
 
 /// Returns whether the answers of the other agents matter for a broker: whether one will bring a slave back, and whether
 /// this host still hears a majority.
-pub fn needs_hosts(expected: &ExpectedBroker, facts: &BrokerFacts, config_hosts: usize) -> bool {
-    let does_without = is_lowered(expected, facts) || expected.partners.iter().any(|partner| partner.is_drained);
+pub fn needs_hosts(expected: &ExpectedBroker, facts: &BrokerFacts, acks: Acks, config_hosts: usize) -> bool {
+    let is_drained = expected.partners.iter().any(|partner| partner.is_drained);
+    let does_without = is_lowered(expected, facts) || is_drained || acks.is_in_doubt;
     let does_without = does_without || facts.pairs.iter().any(|pair| is_far_behind(facts, pair));
     expected.replicas == Some(SyncPolicy::Available) && (facts.lacks_connection() || does_without && config_hosts > 2)
 }
@@ -35,13 +37,19 @@ pub(super) struct Replication {
 impl Replication {
     pub fn observe(&mut self, facts: &Facts<'_>) {
         let Some(running) = Running::of(facts.config) else { return *self = Self::default() };
-        // A process of 4.x that waits for its upgrade does not have the key.
-        let policy = facts.expected.replicas.filter(|_| facts.config.contains_key(IN_SYNC_REPLICAS));
-        let in_sync = facts.expected.in_sync as u32;
-        self.wanted = policy.and_then(|policy| match policy {
-            SyncPolicy::Strict => (running.waits_for < in_sync).then_some(in_sync),
-            SyncPolicy::Available => self.slaves.look(facts.now, &slaves(facts), in_sync, running.waits_for),
-        });
+        let (in_sync, has) = (facts.expected.in_sync as u32, running.waits_for);
+        let found = self.slaves.look(facts.now, &slaves(facts), in_sync, has);
+        // A held master has no senders, and a roll-out restores it when its slave is back.
+        let ceiling = facts.acknowledging.filter(|_| !facts.is_in_minority && facts.fences.hold.is_none());
+        self.wanted = match policy(facts.expected, facts.config) {
+            Some(SyncPolicy::Strict) => (has < in_sync).then_some(in_sync),
+            Some(SyncPolicy::Available) => match ceiling {
+                Some(most) if most < found.unwrap_or(has).min(in_sync) => (most != has).then_some(most),
+                _ => found,
+            },
+            // A master of 4.x may have gone on alone under an earlier file.
+            None => found.filter(|count| *count > has),
+        };
         match facts.broker.runtime.known() {
             Some(own) => {
                 self.shared.look(facts.now, running, Slaves::of(facts.broker, facts.has_forked), own.max_offset)

@@ -7,7 +7,10 @@ use crate::{
         choices::{Native, SyncPolicy},
         problem::Problems,
     },
-    rocketmq::catalogue::{File, Standing, standing},
+    rocketmq::{
+        catalogue::{File, Standing, standing},
+        flush,
+    },
     vocabulary::Version,
 };
 
@@ -16,17 +19,41 @@ use crate::{
 const DISK_RATIOS: [(&str, f64, f64); 2] =
     [("diskSpaceWarningLevelRatio", 35.0, 90.0), ("diskSpaceCleanForciblyRatio", 30.0, 85.0)];
 
+pub(super) fn is_alone_on_4x(file: &ClusterFile) -> bool {
+    file.alone_on_4x.as_ref().is_some_and(|it| it.value) && !is_strict(file)
+}
+
+fn is_strict(file: &ClusterFile) -> bool {
+    file.sync.as_ref().is_some_and(|it| it.value == SyncPolicy::Strict)
+}
+
+/// Returns the setting with which no master of 4.x goes on alone.
+fn never_alone(file: &ClusterFile, mode: Mode) -> Option<String> {
+    let mut keys = file.brokers().flat_map(|it| [&it.jvm, &it.master]).flat_map(|layer| &layer.config);
+    match keys
+        .find(|(key, it)| matches!((key.as_str(), &*it.value), (flush::KEY, "ASYNC_FLUSH") | (flush::POOL, "true")))
+    {
+        _ if !mode.waits_for_slave() => Some(format!("cluster.mode = \"{mode}\"")),
+        _ if is_strict(file) => Some("broker.sync = \"strict\"".to_owned()),
+        found => found.map(|(key, it)| format!("{key} = {}", it.value)),
+    }
+}
+
 pub(super) fn judge(file: &ClusterFile, mode: Mode, version: Version, problems: &mut Problems<'_>) {
     let mut warn = |at, key: &str, what| problems.warn(at, "no-effect", key, what, text!("remove it", "去掉它"));
     if let Some(sync) = file.sync.as_ref().filter(|it| it.value == SyncPolicy::Available)
         && mode.waits_for_slave()
         && !version.is_5()
+        && !is_alone_on_4x(file)
     {
         let what = text!(
-            "has no effect: a master of RocketMQ {version} never acknowledges alone",
-            "不起作用：RocketMQ {version} 的主节点从不独自确认"
+            "has no effect: a master of RocketMQ {version} acknowledges alone only with broker.alone_on_4x",
+            "不起作用：只有设置了 broker.alone_on_4x，RocketMQ {version} 的主节点才会独自确认"
         );
         warn(sync.at, "broker.sync", what);
+    }
+    if let Some((key, why)) = file.alone_on_4x.as_ref().filter(|it| it.value).zip(never_alone(file, mode)) {
+        warn(key.at, "broker.alone_on_4x", text!("has no effect with {why}", "在 {why} 时不起作用"));
     }
     if let Some(target) = &file.metrics_target
         && file.metrics.as_ref().is_none_or(|native| native.value != Native::Otlp)

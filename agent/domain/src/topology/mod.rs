@@ -186,6 +186,10 @@ pub struct Topology {
     pub sync: SyncPolicy,
     /// Slaves stand in for lost masters.
     pub acting: bool,
+    /// [`SyncPolicy::Available`] holds on 4.x too.
+    pub alone_on_4x: bool,
+    /// An instance whose Java or libc was replaced has a pending restart.
+    pub after_updates: bool,
     /// What the agent does about instances that run with an older configuration.
     pub restart: Restart,
     /// What the agent does about an instance that hangs.

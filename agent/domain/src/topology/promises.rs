@@ -4,7 +4,7 @@ use super::Mode;
 use crate::{
     cluster_file::{ClusterFile, JvmFile, problem::Problems},
     language::Text,
-    rocketmq::timers::delay_levels,
+    rocketmq::timers::{FIRST_TO_RETRY, delay_levels},
     vocabulary::Version,
 };
 
@@ -13,6 +13,12 @@ const RETENTION: &str = "fileReservedTime";
 const HOUR: u64 = 3600;
 
 pub(super) fn judge(file: &ClusterFile, mode: Mode, version: Version, problems: &mut Problems<'_>) {
+    let has_timers = file.broker.jvm.config.get("timerWheelEnable").is_none_or(|it| it.value != "false");
+    let is_early = version.is_5() && version < FIRST_TO_RETRY && has_timers && mode != Mode::Namesrvs;
+    if let Some(named) = file.version.as_ref().filter(|_| is_early) {
+        let fix = text!("upgrade to {FIRST_TO_RETRY} or newer", "升级到 {FIRST_TO_RETRY} 或更新的版本");
+        problems.warn(named.at, ID, "rocketmq.version", drops_timers(), fix);
+    }
     for broker in file.brokers() {
         for layer in [&broker.jvm, &broker.master, &broker.slave] {
             for (key, it) in &layer.config {
@@ -26,6 +32,13 @@ pub(super) fn judge(file: &ClusterFile, mode: Mode, version: Version, problems: 
     }
 }
 
+fn drops_timers() -> Text {
+    text!(
+        "on a full disk, a broker drops the timers and POP redeliveries that fall due",
+        "磁盘已满时，broker 会丢弃到期的定时消息和 POP 重新投递"
+    )
+}
+
 /// Returns the promise that a value ends.
 fn ended(key: &str, value: &str, has_copies: bool) -> Option<Text> {
     Some(match (key, value) {
@@ -33,6 +46,7 @@ fn ended(key: &str, value: &str, has_copies: bool) -> Option<Text> {
             "at a damaged message that no copy repairs, the broker drops all later messages",
             "遇到没有副本可以修复的损坏消息时，broker 会丢弃其后的全部消息"
         ),
+        ("timerEnableRetryUntilSuccess", "false") => drops_timers(),
         _ if !has_copies => return None,
         ("enableLmq" | "useSeparateStorePathForRocksdbCQ", "true") => text!(
             "the agent cannot hand the consumer offsets over, so consumers can repeat or skip messages when a master changes or returns",

@@ -201,7 +201,7 @@ mod tests {
     fn a_key_of_one_neighbour_only_is_taken_with_a_warning() {
         assert_eq!(
             warned("5.3.0", "[broker.config]\nauthenticationWhitelist = \"10.0.0.9\"\n"),
-            [(9, "key-of-a-neighbour")]
+            [(7, "ends-promise"), (9, "key-of-a-neighbour")]
         );
         assert!(warned("5.3.3", "[broker.config]\nauthenticationWhitelist = \"10.0.0.9\"\n").is_empty());
     }

@@ -105,6 +105,8 @@ fn read_topology(file: &ClusterFile, problems: &mut Problems<'_>) -> Option<Topo
         max_lag: file.max_lag.as_ref().map_or(Size::mib(16), |lag| lag.value),
         sync: judge_sync(file, mode, problems),
         acting,
+        alone_on_4x: effects::is_alone_on_4x(file),
+        after_updates: file.after_updates.as_ref().is_some_and(|it| it.value),
         restart: file.restart.as_ref().map_or(Restart::Manual, |restart| restart.value),
         hangs,
         scrub_every: Some(file.scrub_every.as_ref().map_or(WEEK, |every| every.value.0)).filter(|it| !it.is_zero()),

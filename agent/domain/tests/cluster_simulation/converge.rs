@@ -15,8 +15,9 @@ use rocketmq_agent_domain::{
     desired::Instance,
     health::{
         self,
+        acks::{AckClock, Acks},
         durability::Step,
-        facts::{BrokerFacts, ServiceFacts},
+        facts::{BrokerFacts, HaConnection, PairFacts, ServiceFacts},
         fence::{self, Fences, Shown},
         finding::{PROMOTED_ALONE, SLAVE_AHEAD},
         permission::READ_ONLY,
@@ -29,7 +30,7 @@ use rocketmq_agent_domain::{
     runtime::{self, Action, Fencing, Memory},
     vocabulary::{Cause, Fact, HostName, Role, Size},
 };
-use std::collections::BTreeMap;
+use std::{collections::BTreeMap, time::Duration};
 
 /// What an agent remembers about one process.
 #[derive(Clone, Default)]
@@ -38,6 +39,7 @@ pub struct Gate {
     memory: Memory,
     fencing: Fencing,
     ends: EndWatch,
+    acks: AckClock,
 }
 
 impl World {
@@ -143,7 +145,14 @@ impl World {
         let (name, expected, host) =
             (instance.launch.instance.as_str(), instance.broker.as_ref().unwrap(), &self.hosts[at]);
         let (store, voters) = (&host.units[name].store, host.applied.document().config_hosts());
-        let asks = runtime::needs_hosts(expected, broker, voters.len());
+        // A tick has four of the agent's looks. A slave that answers keeps up.
+        let end = broker.runtime.known().map_or(0, |it| it.max_offset);
+        let heard =
+            |it: &&PairFacts| it.ha_connection == Fact::Known(HaConnection::Standing) && it.partner.known().is_some();
+        let confirmed = vec![end; broker.pairs.iter().filter(heard).count()];
+        let looks = (0..4).map(|second| self.now + Duration::from_secs(second));
+        let acks = looks.fold(Acks::default(), |_, now| gate.acks.look(now, end, confirmed.clone()));
+        let asks = runtime::needs_hosts(expected, broker, acks, voters.len());
         let (hosts, note) = (if asks { self.answers(at) } else { BTreeMap::new() }, store.taken.clone());
         let facts = runtime::Facts {
             now: self.now,
@@ -157,6 +166,7 @@ impl World {
             has_forked: instance.launch.partners.iter().any(|host| store.branches.open_for(host).next().is_some()),
             hosts: &hosts,
             is_in_minority: asks && sync_policy::may_be_cut_off(&host.name, voters, &hosts),
+            acknowledging: acks.acknowledging,
         };
         if let Some(fencing) = gate.memory.observe(&facts) {
             gate.fencing = fencing;

@@ -60,6 +60,7 @@ impl Host {
             instance: "broker-a".parse().unwrap(),
             role: Role::Master,
             program: "/j".into(),
+            java_release: None,
             arguments: Vec::new(),
             environment: BTreeMap::new(),
             console: directory.join("logs/console.log"),

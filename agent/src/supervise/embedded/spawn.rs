@@ -1,7 +1,10 @@
 //! Starts a process from a launch, an account and the instance's lock, and returns its pid. The caller has already
 //! checked that the instance may start.
 
-use crate::{host::accounts::Account, supervise::output::open_console};
+use crate::{
+    host::{accounts::Account, java},
+    supervise::output::open_console,
+};
 use rocketmq_agent_domain::{desired::launch::Launch, observed::ended, vocabulary::Cause};
 use rustix::process::{Resource, Rlimit, getrlimit, setrlimit};
 use std::{
@@ -23,7 +26,7 @@ pub(super) fn spawn(launch: &Launch, run_as: Option<Account>, lock: File) -> Res
     let unusable = |error: io::Error| ended::folder_unusable(&launch.console, error.to_string());
     let console = open_console(&launch.console).map_err(unusable)?;
     let second = console.try_clone().map_err(unusable)?;
-    let mut command = Command::new(&launch.program);
+    let mut command = Command::new(java::program_of(launch));
     command.args(&launch.arguments).env_clear().envs(&launch.environment).current_dir(&launch.directory);
     command.stdin(Stdio::from(lock)).stdout(console).stderr(second);
     // Ctrl-C in the agent's terminal must reach only the agent, which then stops the instances in order.

@@ -8,6 +8,7 @@
 mod bus;
 mod calls;
 mod clock;
+mod drain;
 mod ended;
 mod journal;
 mod own;
@@ -18,6 +19,7 @@ mod units;
 mod view;
 
 pub use clock::clock_is_synchronised;
+pub use drain::is_stopping;
 pub use own::{lacks_unit, limit_memory, start_agent};
 pub use release::{fit_packaged_units, misfits, release, release_for};
 

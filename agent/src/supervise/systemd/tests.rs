@@ -57,6 +57,7 @@ impl Host {
             instance: name.parse().unwrap(),
             role: Role::Namesrv,
             program: program.into(),
+            java_release: None,
             arguments: arguments.iter().map(|argument| (*argument).to_owned()).collect(),
             environment: [("PATH".to_owned(), "/usr/bin:/bin".to_owned())].into(),
             console: directory.join("console.log"),

@@ -159,7 +159,7 @@ pub(super) async fn retire(
     reload(&manager).await
 }
 
-async fn reload(manager: &ManagerProxy<'static>) -> Result<(), SupervisorError> {
+pub(super) async fn reload(manager: &ManagerProxy<'static>) -> Result<(), SupervisorError> {
     manager
         .reload()
         .await

@@ -48,7 +48,13 @@ pub(super) const BROKER: &[Key] = &[
         "sync",
         Kind::Text,
         "`available`",
-        "What happens to sends to a master whose slave is gone, in mode `2m-2s-sync`. `strict`: the master acknowledges none with SEND_OK until the slave is back. `available`: the agent of the master's host lets the master acknowledge alone (`inSyncReplicas` = 1), reports it, and takes it back when the slave has caught up. It does so after 10 s in which nobody replicated from the master and neither the slave nor its agent answered. If that agent answers, the slave has 60 s to come back, or 180 s while the agent restarts it in a roll-out. With three or more config hosts, a majority of them must answer, so that an isolated host acknowledges nothing alone. On 4.x, this key has no effect: the master stores such sends and answers SLAVE_NOT_AVAILABLE at once.",
+        "What happens to sends to a master whose slave is gone, in mode `2m-2s-sync`. `strict`: the master acknowledges none with SEND_OK until the slave is back. `available`: the agent of the master's host lets the master acknowledge alone (`inSyncReplicas` = 1), reports it, and takes it back when the slave has caught up. It does so when a message has waited 3 s for the slave, and at once for a slave that was stopped or whose host shuts down (`docs/concepts/modes.md`). With three or more config hosts, a majority of them must answer, so that an isolated host acknowledges nothing alone. On 4.x, `available` needs `alone_on_4x`.",
+    ),
+    key(
+        "alone_on_4x",
+        Kind::Flag,
+        "`false`",
+        "A sync master of 4.x goes on without its slave, as one of 5.x does: SEND_OK then means on two hosts or on one disk. Without this key it stores such sends and answers SLAVE_NOT_AVAILABLE. The master must have started with SYNC_FLUSH, as it does unless the file sets `flushDiskType`. `init` writes `true`.",
     ),
     key(
         "acting",

@@ -4,6 +4,7 @@
 //! The unit is written for systemd 247 and then fitted to the host's release: an unknown key causes a warning at every
 //! reload, and an unknown value may keep the unit from starting.
 
+pub mod drain;
 mod lock;
 mod quoting;
 mod release;
@@ -76,6 +77,11 @@ const ADMISSION: &str = "rocketmq-admission";
 /// A script for `sh -c` that becomes the program in its arguments, or succeeds if that program is missing: nobody can
 /// write a permit then. systemd's prefix `-` would also ignore that the program was killed.
 pub const IF_INSTALLED: &str = r#"[ ! -x "$0" ] || exec "$0" "$@""#;
+
+/// A script for `sh -c` that becomes Java. If an update has moved that, the agent's program finds one of the same major
+/// version. Without one it ends as flock does without a program.
+const OR_MOVED: &str =
+    r#"java=$2; [ -x "$java" ] || java=$("$0" find-java "$1") || exit 69; shift 2; exec "$java" "$@""#;
 
 /// The first line of every unit rendered here.
 pub const FIRST_LINE: &str = "# Made by rocketmq-agent; changes are overwritten. Own settings: systemctl edit UNIT.";
@@ -241,6 +247,10 @@ fn carry(launch: &Launch, options: &Options<'_>) -> Result<Option<String>, UnitE
 
 fn command(launch: &Launch, options: &Options<'_>) -> Result<String, UnitError> {
     let mut words = lock::words(launch, options)?;
+    if let Some((agent, release)) = options.agent.zip(launch.java_release) {
+        words.extend(["/bin/sh".to_owned(), "-c".to_owned(), quoting::argument(OR_MOVED)]);
+        words.extend([quoting::argument(&path_text(agent)?), release.to_string()]);
+    }
     words.push(quoting::argument(&path_text(&launch.program)?));
     words.extend(launch.arguments.iter().map(|argument| quoting::argument(argument)));
     Ok(words.join(" "))

@@ -15,6 +15,7 @@ fn launch() -> Launch {
         instance: "broker-a".parse().unwrap(),
         role: Role::Master,
         program: "/usr/lib/jvm/java-17-openjdk-amd64/bin/java".into(),
+        java_release: Some(17),
         arguments: ["-Xms512m", "-Dsays=50% of \"$HOME\"\\", "-cp", "/var/lib/rocketmq/dist/5.5.0/lib/*", "Main"]
             .map(str::to_owned)
             .into(),
@@ -186,7 +187,8 @@ fn before_240_a_shell_takes_the_lock_and_opens_the_console() {
     let words: Vec<String> = read_words(start).iter().map(|word| expand_variables(&expand_specifiers(word))).collect();
     let (lock, console) = (options().lock.to_str().unwrap(), "/var/lib/rocketmq/broker-a/console.log");
     assert_eq!(words[..6], ["/bin/sh", "-c", &lock::script(), "/usr/bin/flock", lock, console]);
-    assert_eq!(words[7..], launch().arguments);
+    assert_eq!(words[6..11], ["/bin/sh", "-c", OR_MOVED, "/usr/bin/rocketmq-agent", "17"]);
+    assert_eq!(words[12..], launch().arguments);
     assert!(text.contains(&format!("\nReadWritePaths=\"-{console}\"\n")) && !text.contains("--no-fork"), "{text}");
 }
 

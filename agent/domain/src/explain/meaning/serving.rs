@@ -104,10 +104,18 @@ meanings! {
         "The process accepts connections but has not answered any request for a while." => "进程接受连接，但有一段时间没有回答任何请求。",
         "Connected clients wait and time out, and the NameServers may still list it." => "已连接的客户端会等到超时；NameServer 可能还一直列出它。",
         "`jcmd PID Thread.print` shows what it is doing. With supervision.on_hang = \"restart\" the agent restarts such a process." => "`jcmd PID Thread.print` 会显示它在忙什么；supervision.on_hang = \"restart\" 会结束这样的进程。";
+    "host-shutdown":
+        "The host shuts down, and its agent drains it first." => "主机正在关机，它的 agent 先让客户端离开。",
+        "Its masters leave the route, and other masters stop waiting for its slaves. That takes at most a minute." => "它的主节点退出写路由，其他主节点不再等待它的从节点。这最多需要一分钟。",
+        "Nothing. The host serves again after its boot. Reboot no other host before `rocketmq-agent host can-reboot` agrees." => "不用做什么。主机开机后会恢复服务。在 `rocketmq-agent host can-reboot` 同意之前，不要重启其他主机。";
     "isolated":
         "A master that came back has not registered yet, because its slave does not replicate from it." => "重新启动的主节点还没有注册，因为从节点还没有从它复制。",
         "With `broker.acting`, RocketMQ waits for the slave, which has the newer offsets. Clients do not find the master until then." => "设置了 `broker.acting` 时，RocketMQ 会等待消费位点更新的从节点。在此之前客户端找不到主节点。",
         "Wait some seconds. If it stays, open listenPort+1 of the master for the slave's host, or stop the slave." => "等待几秒。如果一直如此，让从节点的主机能访问主节点的 listenPort+1，或停止从节点。";
+    "java-replaced":
+        "An update has replaced or moved the Java or libc of a running instance." => "更新替换或移动了运行中实例的 Java 或 libc。",
+        "The instance lacks the update's fixes, and can fail when it loads another part of its Java." => "这个实例没有得到更新中的修复，加载 Java 的其他部分时可能失败。",
+        "Run `rocketmq-agent restart HOST/INSTANCE`, or reboot the host. With [rollout] after_updates = true the agents do it." => "运行 `rocketmq-agent restart HOST/INSTANCE`，或重启主机。设置 [rollout] after_updates = true 后由 agent 来做。";
     "lagging":
         "The slave is further behind its master than broker.max_lag allows." => "从节点落后超过 broker.max_lag 的限度。",
         "What it lacks exists only on the master, and consumers that read from the slave do not see it." => "它缺少的部分只在主节点上；从它读取的消费者看不到。",
@@ -269,9 +277,9 @@ meanings! {
         "New messages have only one copy: they are lost if the master's disk is lost." => "它现在接收的消息，如果它的磁盘坏了就会丢。",
         "Bring the slave back. Once it has caught up, sends wait for it again." => "让从节点回来；赶上之后，agent 会让发送重新等待它。";
     "sync-not-lowered":
-        "The slave is down, and this release cannot acknowledge sends without it." => "从节点不在，而这个版本没有可以降低的设置。",
+        "The slave is down, and this master of 4.x does not acknowledge sends without it." => "从节点不在，而这个 4.x 主节点不会独自确认发送。",
         "The master stores sends but answers SLAVE_NOT_AVAILABLE." => "发送会被存储，并回答 SLAVE_NOT_AVAILABLE。",
-        "Bring the slave back." => "让从节点回来。";
+        "Bring the slave back. To let masters go on alone, set broker.alone_on_4x = true." => "让从节点回来。如要让主节点独自继续，请设置 broker.alone_on_4x = true。";
     "sync-strict":
         "The slave is down, and broker.sync is \"strict\"." => "从节点不在，而 broker.sync 是 \"strict\"。",
         "No send to this master is acknowledged until the slave is back." => "从节点回来之前，发给这个主节点的消息都不会被确认。",

@@ -81,6 +81,11 @@ findings! {
         "bring its slave back; once it has caught up, sends wait for it again (broker.sync = \"available\")"
         => "它不等从节点就确认发送（{key} = 1）：现在收到的消息只在它这里",
         "让从节点回来；从节点追上后，发送又会等它（broker.sync = \"available\"）";
+    SYNC_LOWERED_BY_ROLE: "sync-lowered",
+        "it acknowledges sends without its slave (brokerRole = ASYNC_MASTER), so new messages have only one copy",
+        "bring its slave back; once it has caught up, sends wait for it again (broker.alone_on_4x)"
+        => "它不等从节点就确认发送（brokerRole = ASYNC_MASTER）：现在收到的消息只在它这里",
+        "让从节点回来；从节点追上后，发送又会等它（broker.alone_on_4x）";
     SYNC_LOWERED_TO: "sync-lowered",
         "it acknowledges sends when {count} members have the message ({key} = {count}), fewer than cluster.in_sync asks for",
         "bring its slaves back; once they have caught up, sends wait for them again (broker.sync = \"available\")"
@@ -105,9 +110,18 @@ findings! {
         "no send to it returns SEND_OK until its slave is back (broker.sync = \"strict\")", ""
         => "从节点回来之前，发给它的消息都得不到 SEND_OK（broker.sync = \"strict\"）", "";
     SYNC_NOT_LOWERED: "sync-not-lowered",
-        "until its slave is back, it stores sends but answers SLAVE_NOT_AVAILABLE: RocketMQ 4.x cannot do without the slave, whatever broker.sync says",
-        ""
-        => "从节点回来之前，发给它的消息会存下，但回答 SLAVE_NOT_AVAILABLE：RocketMQ 4.x 没有可以放宽的设置，不管 broker.sync 怎么写", "";
+        "until its slave is back, it stores sends but answers SLAVE_NOT_AVAILABLE",
+        "bring its slave back. With broker.alone_on_4x = true, a master of 4.x that started with SYNC_FLUSH goes on alone"
+        => "从节点回来之前，发给它的消息会存下，但回答 SLAVE_NOT_AVAILABLE",
+        "让从节点回来。设置 broker.alone_on_4x = true 后，用 SYNC_FLUSH 启动的 4.x 主节点会独自继续";
+    HOST_SHUTDOWN: "host-shutdown",
+        "its host shuts down: clients move to the other hosts", "wait: it serves again by itself after the boot"
+        => "它的主机正在关机：客户端改用其他主机", "请等待：开机之后它会自动恢复服务";
+    JAVA_REPLACED: "java-replaced",
+        "it still runs with {file}, which an update has replaced",
+        "run `rocketmq-agent restart {host}/{instance}`, or set [rollout] after_updates = true"
+        => "它仍在使用已被更新替换的 {file}",
+        "运行 `rocketmq-agent restart {host}/{instance}`，或设置 [rollout] after_updates = true";
     DRAINED: "drained",
         "its host is drained‹ ({why})›‹ until {until}›: clients use the other hosts",
         "`rocketmq-agent host undrain HOST` lets clients use it again"

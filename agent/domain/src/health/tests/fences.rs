@@ -2,7 +2,7 @@
 
 use super::*;
 use crate::{
-    desired::send_fence,
+    desired::{Reboot, send_fence},
     health::{
         fence::{Facts, Fence, Fences, Process, Shown, reasons, refuses, tell},
         permission::{FenceNote, wanted},
@@ -41,6 +41,7 @@ const STARTS: Facts = Facts {
     is_disk_full: false,
     is_promoted: false,
     is_unverified: false,
+    reboot: None,
 };
 
 #[test]
@@ -60,6 +61,15 @@ fn the_end_of_a_restart_reopens_no_master_that_is_drained_or_retires() {
     let mut retires = master();
     retires.broker.as_mut().unwrap().is_retiring = true;
     assert_eq!(fences(&retires, STARTS, 5, |_| {}), [Fence::Retiring]);
+}
+
+#[test]
+fn a_shutdown_fences_only_the_process_and_a_boot_only_until_it_could_acknowledge() {
+    let [leaves, returns] = [Reboot::Shutdown, Reboot::Return].map(|it| Facts { reboot: Some(it), ..Facts::default() });
+    assert_eq!(fences(&master(), leaves, 600, |_| {}), [Fence::Shutdown]);
+    assert_eq!(fences(&master(), leaves.for_file(), 600, |_| {}), []);
+    assert_eq!(fences(&master(), returns, 5, alone), [Fence::Restart]);
+    assert_eq!(fences(&master(), returns, 5, |_| {}), []);
 }
 
 #[test]

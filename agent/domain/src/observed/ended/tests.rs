@@ -12,6 +12,7 @@ fn launch() -> Launch {
         instance: "broker-a".parse().unwrap(),
         role: Role::Master,
         program: "/usr/lib/jvm/java-17/bin/java".into(),
+        java_release: None,
         arguments: ["-Xms1g", "-Xmx1g", "-cp", "lib/*", "org.apache.rocketmq.broker.BrokerStartup", "-c", "/a/c.conf"]
             .map(str::to_owned)
             .to_vec(),

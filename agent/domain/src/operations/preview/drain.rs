@@ -99,7 +99,9 @@ impl Draft<'_> {
         ));
         }
         for (group, master) in placement.slaves_on(host).filter(|(_, master)| waits && stays(master)) {
-            let words = match topology.version.is_5() {
+            let can_lower =
+                self.facts.report.instance(group.as_str(), master).is_some_and(|it| it.sync_lowered.is_some());
+            let words = match topology.version.is_5() || can_lower {
                 _ if is_strict => text!(
                     "{group}: sends to {master} are not acknowledged while {host} is off (broker.sync = \"strict\")",
                     "{group}：{host} 关闭期间，发送到 {master} 的消息不会被确认（broker.sync = \"strict\"）"
@@ -109,8 +111,8 @@ impl Draft<'_> {
                     "{group}：{host} 关闭期间，{master} 独自确认消息"
                 ),
                 false => text!(
-                    "{group}: sends to {master} are answered SLAVE_NOT_AVAILABLE while {host} is off",
-                    "{group}：{host} 关闭期间，发送到 {master} 的消息会得到 SLAVE_NOT_AVAILABLE"
+                    "{group}: sends to {master} are answered SLAVE_NOT_AVAILABLE while {host} is off, and transactions roll back. broker.alone_on_4x = true prevents that",
+                    "{group}：{host} 关闭期间，发送到 {master} 的消息会得到 SLAVE_NOT_AVAILABLE，事务会回滚。broker.alone_on_4x = true 可以避免"
                 ),
             };
             self.say(words);

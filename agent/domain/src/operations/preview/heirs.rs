@@ -109,10 +109,11 @@ impl Draft<'_> {
             }
             self.say(text!("given up: {}", "将放弃：{}", cause.what));
         }
-        if let Some(found) = self.count(Count::Timers, next)? {
+        let is_older = self.facts.agents.get(host).is_some_and(|it| *it < Protocol::REBOOTS);
+        if is_older && let Some(found) = self.count(Count::Timers, next)? {
             self.say(text!(
-                "warning: timers that are pending on {group}: {found}. A new master can lose those that were set 48 hours or more ahead (timerRollWindowSlot)",
-                "警告：{group} 上未到期的定时消息：{found}。新的主节点可能丢失其中定时达到或超过 48 小时（timerRollWindowSlot）的消息"
+                "warning: timers that are pending on {group}: {found}. The agent on {host} is older, so the new master can lose those that were set 48 hours or more ahead (timerRollWindowSlot)",
+                "警告：{group} 上未到期的定时消息：{found}。{host} 上的 agent 版本较旧，所以新的主节点可能丢失其中定时达到或超过 48 小时（timerRollWindowSlot）的消息"
             ));
         }
         Ok(self.lines.len() == lines)

@@ -45,9 +45,10 @@ pub fn live_key(version: Version, name: &str) -> Option<OnlineKey> {
         | OnlineKey::InSyncReplicas
         | OnlineKey::TotalReplicas
         | OnlineKey::AllAckInSyncStateSet
+        | OnlineKey::BrokerRole
         | OnlineKey::MinInSyncReplicas => false,
         // In a file it is part of the fingerprints that running brokers have.
-        OnlineKey::HaHousekeepingInterval => false,
+        OnlineKey::HaHousekeepingInterval | OnlineKey::TimerEnableRetryUntilSuccess => false,
     };
     is_live.then_some(key)
 }
@@ -79,6 +80,8 @@ fn default_of(key: OnlineKey) -> Option<&'static str> {
         | OnlineKey::TotalReplicas
         | OnlineKey::AllAckInSyncStateSet
         | OnlineKey::HaHousekeepingInterval
+        | OnlineKey::TimerEnableRetryUntilSuccess
+        | OnlineKey::BrokerRole
         | OnlineKey::MinInSyncReplicas => return None,
     })
 }

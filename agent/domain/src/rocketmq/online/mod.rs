@@ -78,6 +78,10 @@ pub enum OnlineKey {
     AllAckInSyncStateSet,
     /// Milliseconds after which a silent replication connection is closed.
     HaHousekeepingInterval,
+    /// From 5.3.3: whether a timer that is due waits until the broker can store it.
+    TimerEnableRetryUntilSuccess,
+    /// 4.x: whether a master waits for its slave. It is not in [`Self::ALL`], so no name leads to it.
+    BrokerRole,
 }
 
 impl OnlineKey {
@@ -86,7 +90,7 @@ impl OnlineKey {
         [Self::AllAckInSyncStateSet, Self::InSyncReplicas].iter().any(|it| it.name() == key)
     }
 
-    pub const ALL: [Self; 26] = [
+    pub const ALL: [Self; 27] = [
         Self::FileReservedTime,
         Self::DeleteWhen,
         Self::DiskMaxUsedSpaceRatio,
@@ -113,6 +117,7 @@ impl OnlineKey {
         Self::FlushDiskType,
         Self::AllAckInSyncStateSet,
         Self::HaHousekeepingInterval,
+        Self::TimerEnableRetryUntilSuccess,
     ];
 
     /// The key in broker.conf.
@@ -144,6 +149,8 @@ impl OnlineKey {
             Self::FlushDiskType => "flushDiskType",
             Self::AllAckInSyncStateSet => "allAckInSyncStateSet",
             Self::HaHousekeepingInterval => "haHousekeepingInterval",
+            Self::TimerEnableRetryUntilSuccess => "timerEnableRetryUntilSuccess",
+            Self::BrokerRole => "brokerRole",
         }
     }
 
@@ -169,8 +176,13 @@ impl OnlineKey {
             Self::StartAcceptSendRequestTimeStamp => {
                 (["0", FENCED].contains(&value).then(|| value.to_owned()), "0, or what the agent holds sends back with")
             }
-            Self::AutoCreateSubscriptionGroup | Self::SlaveReadEnable | Self::TraceOn | Self::AllAckInSyncStateSet => {
-                (flag(), "true or false")
+            Self::AutoCreateSubscriptionGroup
+            | Self::SlaveReadEnable
+            | Self::TraceOn
+            | Self::AllAckInSyncStateSet
+            | Self::TimerEnableRetryUntilSuccess => (flag(), "true or false"),
+            Self::BrokerRole => {
+                (matches!(value, "SYNC_MASTER" | "ASYNC_MASTER").then(|| value.to_owned()), "a role of a master")
             }
             Self::FlushDiskType => {
                 (matches!(value, "SYNC_FLUSH" | "ASYNC_FLUSH").then(|| value.to_owned()), "SYNC_FLUSH or ASYNC_FLUSH")

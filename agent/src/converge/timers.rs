@@ -1,0 +1,95 @@
+//! Gives a member that has become the master the long timers that its wheel has lost ([`crate::resend::orphans`]).
+
+use super::Jvm;
+use crate::{
+    host::clock,
+    resend::orphans,
+    rocketmq::{backlog::TIMER, remoting::Broker},
+    store::notes::Note,
+};
+use anyhow::Context;
+use rocketmq_agent_domain::{
+    desired::Instance,
+    resend::Orphans,
+    vocabulary::{Role, Timestamp},
+};
+use std::time::{Duration, Instant};
+use tokio::time::sleep;
+use tracing::{debug, warn};
+
+/// Longer than a master waits for its slave or its disk.
+const TIMEOUT: Duration = Duration::from_secs(15);
+/// How often the note is written. A timer that fell due since then can come twice after a change of master.
+const NOTED_EVERY: Duration = Duration::from_secs(600);
+/// The pause after a failed search, which may have read much.
+const AGAIN: Duration = Duration::from_secs(20);
+const STEP: Duration = Duration::from_secs(1);
+
+/// Returns the note of the time before which all timers of a group were delivered.
+fn note(instance: &Instance) -> Note<Timestamp> {
+    Note::new(&instance.launch.directory, "timers-delivered")
+}
+
+pub(super) async fn run(mut jvm: Jvm) {
+    let (mut is_searched, mut noted) = (false, None::<Instant>);
+    while let Some(goal) = jvm.round().await {
+        let has_wheel = |it: &&Instance| it.version.is_5() && it.broker.as_ref().is_some_and(|it| it.has_timer_wheel());
+        let Some(instance) = goal.desired.instance(&jvm.name).filter(has_wheel) else { continue };
+        let follows = jvm.is_reported(|it| it.role == Role::Slave);
+        is_searched &= !follows;
+        if !is_searched && jvm.is_reported(|it| it.role == Role::Master && it.answers && it.fences.is_empty()) {
+            if let Err(error) = search(&jvm, instance).await {
+                debug!(instance = %jvm.name, "{}: its long timers are checked later: {error:#}", jvm.name);
+                sleep(AGAIN).await;
+                continue;
+            }
+            is_searched = true;
+        }
+        let behind = jvm.facts().and_then(|facts| facts.runtime.known()?.timer_behind);
+        let is_due = (follows || is_searched) && noted.is_none_or(|at| at.elapsed() >= NOTED_EVERY);
+        if let Some(behind) = behind.filter(|_| is_due) {
+            // The probe's figure may be a round old. An earlier note only costs duplicates, so a failure does no harm.
+            let _ =
+                note(instance).write(&Timestamp(clock::now().0.saturating_sub((behind + TIMEOUT).as_millis() as u64)));
+            noted = Some(Instant::now());
+        }
+    }
+}
+
+async fn search(jvm: &Jvm, instance: &Instance) -> anyhow::Result<()> {
+    let (name, master) = (&jvm.name, jvm.broker(instance, TIMEOUT));
+    let store = instance.launch.store.as_ref().context("it has no store")?;
+    if master.max_offset(TIMER, 0).await? == 0 {
+        return Ok(());
+    }
+    // The slots that it passed as a slave end at its present position. The former master's clock may have been ahead.
+    let passed = clock::now().max(position(&master).await?.0) + STEP;
+    while position(&master).await?.0 < passed {
+        sleep(STEP).await;
+    }
+    let end = master.max_offset(TIMER, 0).await?;
+    while master.max_offset(TIMER, 0).await? - position(&master).await?.1 < end {
+        sleep(STEP).await;
+    }
+    // The broker counts a message as indexed a moment before its record is written.
+    sleep(STEP).await;
+    anyhow::ensure!(jvm.is_reported(|it| it.role == Role::Master), "it is no longer the master");
+    let delivered = note(instance).read().ok().flatten().unwrap_or(passed).min(passed);
+    let done = orphans::revive(Orphans::new(delivered, passed), store, jvm.inputs.account, &master).await?;
+    if done.sent > 0 {
+        warn!(instance = %name, "{name}: {} long timers had left its wheel while it was a slave, and were sent again", done.sent);
+    }
+    if !done.kept.is_empty() {
+        warn!(instance = %name, "{name}: some long timers cannot be sent again: {:?}", done.kept);
+    }
+    Ok(())
+}
+
+/// Returns a time that the timer has reached, and how many messages it has not indexed.
+async fn position(broker: &Broker) -> anyhow::Result<(Timestamp, i64)> {
+    let (asked_at, info) = (clock::now(), broker.runtime_info().await?);
+    let number = |key: &str| info.raw.get(key).and_then(|it| it.parse::<i64>().ok()).context("it reports no timer");
+    // The broker rounds the seconds down.
+    let behind = number("timerReadBehind")?.saturating_add(1).saturating_mul(1000);
+    Ok((Timestamp(asked_at.0.saturating_add_signed(behind.saturating_neg())), number("timerOffsetBehind")?))
+}

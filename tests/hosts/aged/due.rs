@@ -1,0 +1,89 @@
+//! Tests that what falls due comes late at worst: timers, delay levels and POP redeliveries.
+
+use super::{
+    past::{GROUP, create, fill_to, master, send, slave_host, warm_up},
+    queues::switch_over,
+};
+use crate::{
+    lab::Lab,
+    members::never,
+    operations::ok,
+    real::{LONG, made, root, until},
+    vm::{self, DATA},
+};
+use rocketmq_agent::rocketmq::remoting::{OutgoingMessage, SendStatus};
+use std::{
+    process::Command,
+    time::{Duration, Instant},
+};
+
+/// `timerRollWindowSlot` in seconds, in place of 48 hours.
+pub const WINDOW: u64 = 300;
+
+/// Sends one message for each value of a property. Returns their bodies.
+fn send_later(lab: &Lab, topic: &str, property: &str, values: impl Iterator<Item = u64>) -> Vec<String> {
+    let broker = warm_up(lab, GROUP);
+    let send = |(number, value): (usize, u64)| {
+        let body = format!("{property}-{number}");
+        let message = OutgoingMessage::new(topic, 0, body.clone()).property(property, &value.to_string());
+        assert_eq!(lab.wait(broker.send(message)).unwrap().status, SendStatus::SendOk);
+        body
+    };
+    values.enumerate().map(send).collect()
+}
+
+fn delivered(lab: &Lab, topic: &str) -> i64 {
+    lab.wait(master(lab, GROUP).max_offset(topic, 0)).unwrap()
+}
+
+/// Runs the official POP consumer until it has 20 messages.
+fn pop(lab: &Lab, topic: &str, how: &[&str]) {
+    let mut java = Command::new("java");
+    java.args(["-Xmx128m", "-XX:TieredStopAtLevel=1", &format!("-Duser.home={}", lab.dir.display()), "-cp"]);
+    java.arg(made(&format!("client-{}/lib", lab.version)).join("*")).arg(root().join("tests/java/Pop.java"));
+    let said = java.args([&lab.namesrv_list(), master(lab, GROUP).address(), topic, "Popper", "20"]).args(how).output();
+    let said = said.unwrap();
+    assert!(said.status.success(), "{}", vm::text(&said));
+}
+
+pub fn what_falls_due_on_a_full_disk_arrives_when_it_has_room(lab: &mut Lab) {
+    ["Due", "Popped"].into_iter().for_each(|topic| create(lab, GROUP, topic));
+    send(lab, GROUP, "Popped", "popped", 20);
+    pop(lab, "Popped", &["unacknowledged"]);
+    // Level 5 is a minute.
+    let due = [send_later(lab, "Due", "TIMER_DELAY_SEC", 60..80), send_later(lab, "Due", "DELAY", [5; 5].into_iter())];
+    let vm = lab.host(lab.master_of(GROUP));
+    fill_to(vm, 93);
+    never(Duration::from_secs(95), "a full disk takes a message", || delivered(lab, "Due") > 0);
+    vm.ok(&["rm", &format!("/{DATA}/ballast")]);
+    lab.until_ready();
+    lab.receive_all("Due", "DueReader", &due.concat());
+    pop(lab, "Popped", &[]);
+}
+
+/// The first master holds them in a slot at half the window. It passes that slot as a slave, and then leads again.
+pub fn long_timers_survive_two_switchovers(lab: &mut Lab) {
+    create(lab, GROUP, "Long");
+    let began = Instant::now();
+    let bodies = send_later(lab, "Long", "TIMER_DELAY_SEC", [WINDOW; 50].into_iter());
+    switch_over(lab);
+    let half = Duration::from_secs(WINDOW / 2 - 15).saturating_sub(began.elapsed());
+    never(half, "a timer comes early", || delivered(lab, "Long") > 0);
+    switch_over(lab);
+    lab.receive_all("Long", "LongReader", &bodies);
+    let count = delivered(lab, "Long");
+    lab.host(lab.master_of(GROUP)).ok(&["systemctl", "restart", "rocketmq-agent"]);
+    never(Duration::from_secs(30), "a new agent sends them again", || delivered(lab, "Long") > count);
+}
+
+pub fn a_restart_beside_an_acting_slave_loses_no_timer(lab: &mut Lab) {
+    create(lab, GROUP, "Ticks");
+    let bodies = send_later(lab, "Ticks", "TIMER_DELAY_SEC", 20..110);
+    ok(lab.host(lab.master_of(GROUP)), &format!("restart {GROUP}"));
+    lab.until_ready();
+    lab.receive_all("Ticks", "TickReader", &bodies);
+    let slave = lab.broker(slave_host(lab), GROUP);
+    until(LONG, "the slave's timer follows its master's again", || {
+        lab.wait(slave.runtime_info()).is_ok_and(|it| it.raw["timerReadBehind"].parse::<u64>().unwrap() < 10)
+    });
+}

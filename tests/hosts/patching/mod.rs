@@ -1,0 +1,67 @@
+//! Tests what happens to hosts every month, with no word to the agent: updates, reboots, and a host that goes silent.
+//!
+//! `RELEASE=COMMIT` runs the claims on a released package.
+
+mod reboots;
+mod slaves;
+mod updates;
+
+use crate::{
+    bring_up, failover, joining,
+    lab::Lab,
+    real::runner::{Suite, claims},
+    two_faults::suite,
+    vm::Age,
+};
+
+fn readme(version: &'static str) -> Lab {
+    Lab::of_the_readme(version, "2m-2s-sync").of_chosen_release()
+}
+
+/// Returns the cluster that `init` makes of 4.x, on hosts with the units and system calls of CentOS 7.
+fn old() -> Lab {
+    let mut lab = readme("4.9.4").edited(|file| file.replacen("[broker]\n", "[broker]\nalone_on_4x = true\n", 1));
+    lab.vms.iter_mut().for_each(|vm| vm.make_old(Age { systemd: 219, last_call: 313 }));
+    lab
+}
+
+pub fn suites() -> Vec<Suite<Lab>> {
+    vec![
+        suite!(
+            "reboots",
+            readme("5.5.0"),
+            reboots::hosts_that_reboot_in_turn_fail_no_send,
+            reboots::hosts_that_shut_down_together_wait_for_nobody,
+            reboots::a_shutdown_stops_waiting_when_the_other_host_is_lost,
+        ),
+        suite!(
+            "reboots-4.9.4",
+            old(),
+            reboots::hosts_that_reboot_in_turn_fail_no_send,
+            slaves::a_master_goes_on_before_rocketmq_gives_its_silent_slave_up,
+            updates::a_broker_finds_a_moved_jdk_after_a_crash_and_after_a_boot,
+        ),
+        Suite {
+            name: "reboots-elected",
+            lab: || Lab::with_defaults("5.5.0", "controller", &["vm1", "vm2", "vm3"]).of_chosen_release(),
+            claims: claims![Lab:
+                failover::init_sets_up_two_hosts_and_a_witness,
+                reboots::hosts_that_reboot_in_turn_fail_no_send,
+                bring_up::stopping_the_hosts_leaves_no_abort_file,
+            ],
+        },
+        suite!(
+            "lost-slave",
+            readme("5.5.0"),
+            slaves::a_master_goes_on_before_rocketmq_gives_its_silent_slave_up,
+            slaves::pauses_of_two_seconds_lower_nothing,
+            slaves::a_master_does_not_wait_for_a_slave_that_was_stopped,
+        ),
+        suite!(
+            "updates",
+            readme("5.5.0").with_sections("[rollout]\nrestart = \"auto\"\n"),
+            updates::a_broker_finds_a_moved_jdk_after_a_crash_and_after_a_boot,
+            updates::a_replaced_libc_is_named_and_restarts_instances_only_with_the_key,
+        ),
+    ]
+}
