@@ -17,7 +17,10 @@ use rocketmq_agent_domain::{
     desired::java_options::OPENED,
     explain::{findings, meaning},
     language::{Language, Text},
-    rocketmq::{catalogue, javas, releases},
+    rocketmq::{
+        catalogue, javas, releases,
+        store::{Fate, PARTS, Part},
+    },
 };
 use std::{
     collections::{BTreeMap, BTreeSet},
@@ -77,6 +80,26 @@ fn is_page(name: &str, text: &str) {
 #[test]
 fn the_page_of_cluster_file_keys_is_what_the_code_takes() {
     is_page("cluster-file.md", &reference());
+}
+
+#[test]
+fn the_page_of_a_stores_parts_is_the_table_in_the_code() {
+    let mut kept = String::from(
+        "# What a store holds\n\n\
+         This page is generated from `agent/domain/src/rocketmq/store.rs`. The tests on real clusters fail if a store has a file\n\
+         that no row names, and `resync` warns of such a file.\n\n\
+         ## Kept\n\n| what | paths begin with | a new copy | an heir |\n|---|---|---|---|\n",
+    );
+    let mut dropped =
+        String::from("\n## Not carried by the agent\n\n| what | paths begin with | why |\n|---|---|---|\n");
+    for Part { holds, paths, fate } in &PARTS {
+        let paths = paths.replace(' ', "`, `");
+        match fate {
+            Fate::Kept { copy, heir } => kept += &format!("| {holds} | `{paths}` | {copy} | {heir} |\n"),
+            Fate::Dropped(why) => dropped += &format!("| {holds} | `{paths}` | {why} |\n"),
+        }
+    }
+    is_page("../internals/store.md", &(kept + &dropped));
 }
 
 fn checks() -> String {

@@ -184,8 +184,13 @@ pub fn an_agent_killed_and_started_again_disturbs_no_jvm(lab: &mut Lab) {
 }
 
 pub fn ending_the_agents_leaves_no_jvm_and_no_abort_file(lab: &mut Lab) {
-    assert!(!aborts(&lab.dir).is_empty(), "a running broker has an abort file");
+    let running = aborts(&lab.dir);
+    assert!(!running.is_empty(), "a running broker has an abort file");
     lab.stop();
+    for store in running.iter().filter_map(|abort| abort.parent()) {
+        let unknown = rocketmq_agent::store::parts::unknown(store).unwrap();
+        assert!(unknown.is_empty(), "rocketmq::store::PARTS names no {unknown:?}");
+    }
 }
 
 pub fn it_starts_and_registers(lab: &mut Lab) {

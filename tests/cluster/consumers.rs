@@ -22,6 +22,7 @@ pub fn suites() -> [Suite<Lab>; 2] {
             claims::it_starts_and_registers,
             consumers::the_lag_is_that_of_mqadmin,
             consumers::a_lag_above_its_limit_is_a_finding_and_the_broker_stays_ready,
+            consumers::after_wipe_write_perm_status_is_down_and_names_the_command,
             consumers::the_lag_is_that_of_mqadmin_while_the_master_is_away,
         ]
     };
@@ -164,4 +165,17 @@ pub fn the_lag_is_that_of_mqadmin_while_the_master_is_away(lab: &mut Lab) {
     until(LONG, "the master has ended", || !is_running(master));
     both_count_the_unread(lab);
     until_explained(lab);
+}
+
+pub fn after_wipe_write_perm_status_is_down_and_names_the_command(lab: &mut Lab) {
+    let (main, all) = ("org.apache.rocketmq.tools.command.MQAdminStartup", lab.namesrv_list());
+    let sends = || lab.java(&["send", "--topic", "broker-a", "--count", "1"]).0;
+    java(lab, &[main, "wipeWritePerm", "-n", &all, "-b", "broker-a"]).unwrap();
+    lab.until_reason("vm1", "broker-a", "writes-wiped");
+    let status: serde_json::Value = serde_json::from_str(&lab.get("vm1", "/v1/cluster").unwrap().1).unwrap();
+    assert_eq!((status["verdict"].as_str(), sends()), (Some("down"), false), "{status}");
+    println!("{}", String::from_utf8_lossy(&lab.agents[0].run(&["status"]).stdout));
+    java(lab, &[main, "addWritePerm", "-n", &all, "-b", "broker-a"]).unwrap();
+    lab.until_ready();
+    assert!(sends());
 }

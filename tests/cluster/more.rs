@@ -292,6 +292,15 @@ pub fn more() -> Vec<Suite<Lab>> {
                 claims::ending_the_agents_leaves_no_jvm_and_no_abort_file,
             ],
         },
+        Suite {
+            name: "tls-renewal",
+            lab: || tls::enforcing("5.5.0"),
+            claims: claims![Lab:
+                tls::nobody_is_taken_in_plain_text_and_all_come_up_in_sync,
+                tls::a_renewal_with_the_same_key_is_named_until_it_is_served,
+                claims::ending_the_agents_leaves_no_jvm_and_no_abort_file,
+            ],
+        },
         Suite { name: "tls-4.9.4", lab: || tls::enforcing("4.9.4"), claims: tls_only() },
         Suite {
             name: "embedding",

@@ -71,7 +71,11 @@ fn folder(lab: &Lab) -> PathBuf {
 
 /// Writes a key that only the instances' account can read, and its certificate, which expires in this many days.
 fn write_pair(folder: &Path, days: i64) {
-    let (key, authority) = (KeyPair::generate().unwrap(), KeyPair::generate().unwrap());
+    write_pair_of(folder, days, &KeyPair::generate().unwrap());
+}
+
+fn write_pair_of(folder: &Path, days: i64, key: &KeyPair) {
+    let authority = KeyPair::generate().unwrap();
     let mut certificate = CertificateParams::new(vec!["rocketmq".to_owned()]).unwrap();
     let day = Duration::from_secs(24 * 3600);
     let now = SystemTime::now();
@@ -81,7 +85,7 @@ fn write_pair(folder: &Path, days: i64) {
     };
     (certificate.not_before, certificate.not_after) = (from_now(-400).into(), from_now(days).into());
     let issuer = Issuer::new(CertificateParams::default(), authority);
-    let made = certificate.signed_by(&key, &issuer).unwrap();
+    let made = certificate.signed_by(key, &issuer).unwrap();
     let pem =
         |kind, bytes: &[u8]| format!("-----BEGIN {kind}-----\n{}\n-----END {kind}-----\n", STANDARD.encode(bytes));
     // Replace each file at once: if RocketMQ reads half of one, it loads neither.
@@ -165,8 +169,11 @@ fn shown_by_all(lab: &Lab) -> Vec<Vec<u8>> {
 
 /// Returns the certificate in the folder.
 fn given(lab: &Lab) -> Vec<u8> {
-    let text = fs::read_to_string(folder(lab).join(CERTIFICATE)).unwrap();
-    STANDARD.decode(text.lines().nth(1).unwrap()).unwrap()
+    der(&folder(lab).join(CERTIFICATE))
+}
+
+fn der(pem: &Path) -> Vec<u8> {
+    STANDARD.decode(fs::read_to_string(pem).unwrap().lines().nth(1).unwrap()).unwrap()
 }
 
 /// RocketMQ reads these files only at its start, so the running instances are not affected.
@@ -225,6 +232,20 @@ pub fn a_new_certificate_and_its_key_are_taken_by_all_while_they_run(lab: &mut L
     write_pair(&folder(lab), 100);
     until(crate::lab::LONG, "all show the new one", || shown_by_all(lab) == vec![given(lab); 4]);
     assert_eq!(lab.pids(), pids);
+}
+
+/// RocketMQ reloads a certificate only if its key file changes too.
+pub fn a_renewal_with_the_same_key_is_named_until_it_is_served(lab: &mut Lab) {
+    let (folder, other) = (folder(lab), folder(lab).join("renewed"));
+    let (served, key) = (given(lab), KeyPair::try_from(der(&folder.join(KEY))).unwrap());
+    fs::create_dir_all(&other).unwrap();
+    write_pair_of(&other, 300, &key);
+    fs::rename(other.join(CERTIFICATE), folder.join(CERTIFICATE)).unwrap();
+    let doctor = || String::from_utf8(lab.agents[0].run(&["doctor", "tls"]).stdout).unwrap();
+    assert!(doctor().contains("broker-a still serves an older certificate"), "{}", doctor());
+    assert_eq!(shown_by_all(lab), vec![served; 4]);
+    write_pair(&folder, 300);
+    until(crate::lab::LONG, "doctor is content", || !doctor().contains("older certificate"));
 }
 
 fn rolled_out(lab: &Lab, from: &str, to: &str) {

@@ -71,7 +71,6 @@ pub fn a_slave_stands_in_for_a_lost_master_until_it_is_back(lab: &mut Lab) {
     lab.receive_all("Kept", "LostActing", &sent);
 }
 
-/// A master that was killed registers only when its slave replicates from it again.
 pub fn a_killed_master_with_an_acting_slave_registers_again(lab: &mut Lab) {
     for (host, group) in [("vm1", "broker-a"), ("vm2", "broker-b")] {
         let pid = lab.pid(host, group);

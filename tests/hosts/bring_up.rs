@@ -23,7 +23,7 @@ pub fn four_brokers_are_in_sync(lab: &Lab) {
             assert_eq!(vm.property(unit, "User"), "rocketmq", "{unit} of {}", vm.name);
         }
     }
-    assert_eq!(lab.pids().len(), 6);
+    assert_eq!(lab.pids().keys().filter(|name| !name.ends_with("proxy")).count(), 6);
     for host in ["vm1", "vm2"] {
         assert_eq!(lab.get(host, "/readyz").unwrap(), (200, "ready\n".to_owned()));
     }

@@ -34,14 +34,19 @@ fn install_from_a_bundle(lab: &mut Lab) {
 
 /// Makes the cluster on the first host, where the release lies, and returns the command for the second one.
 fn init(lab: &Lab) -> String {
+    init_with(lab, "")
+}
+
+fn init_with(lab: &Lab, more: &str) -> String {
     let vm1 = &lab.vms[0];
     if !vm1.path(RELEASE).exists() {
         vm1.copy_in(&zip(lab.version), RELEASE);
     }
     let hosts = lab.vms.iter().map(|vm| format!("--host {}={}", vm.name, vm.address)).collect::<Vec<_>>().join(" ");
     let mode = if lab.mode == "2m-2s-sync" { String::new() } else { format!("--mode {}", lab.mode) };
-    let command = format!("rocketmq-agent init {hosts} --release {RELEASE} --version {} {mode}", lab.version);
+    let command = format!("rocketmq-agent init {hosts} --release {RELEASE} --version {} {mode} {more}", lab.version);
     let said = vm1.ok(&["sh", "-c", &command]);
+    assert!(lab.release.is_some() || said.contains("admits everybody") == more.is_empty(), "{said}");
     assert_eq!(vm1.property("rocketmq-agent", "ActiveState"), "active");
     let line = said.lines().skip_while(|line| *line != "run this on vm2 within an hour:").nth(1);
     line.unwrap_or_else(|| panic!("{said}")).trim().to_owned()
@@ -107,4 +112,17 @@ pub fn hosts_become_a_cluster(lab: &Lab) {
     assert!(lab.release.is_some() || lab.vms[0].read(FILE).contains("restart = \"auto\""));
     lab.vms[0].copy_in(&lab.cluster_file(), FILE);
     join(lab, &command);
+}
+
+/// Nobody copies a key by hand.
+pub fn a_cluster_of_init_with_acl_admits_only_those_with_its_key(lab: &mut Lab) {
+    lab.install_package_everywhere();
+    lab.vms.iter().for_each(has_little_memory);
+    join(lab, &init_with(lab, "--acl"));
+    lab.until_ready();
+    let refused = lab.wait(lab.broker("vm2", "broker-b").config()).unwrap_err();
+    assert!(refused.unauthorized().is_some(), "{refused}");
+    lab.vms[1].ok(&["rocketmq-agent", "smoke"]);
+    let key = lab.vms[1].read("etc/rocketmq-agent/acl.key");
+    assert!(lab.vms.iter().all(|vm| !vm.ok(&["journalctl", "--no-pager"]).contains(key.trim())));
 }

@@ -13,6 +13,7 @@ mod bench;
 mod boundary;
 mod bring_up;
 mod campaign;
+mod clients;
 mod commit_logs;
 mod conversion;
 mod crashes;
@@ -66,6 +67,7 @@ mod tutorials;
 mod two_faults;
 mod upgraded;
 mod vm;
+mod voters;
 mod wake_up;
 mod watcher;
 mod workload;
@@ -160,6 +162,8 @@ fn more() -> Vec<Suite<Lab>> {
         aged::suites,
         aged::of_timers,
         patching::suites,
+        clients::suites,
+        voters::suites,
         failover::suites,
         incident::suites,
         longer::stories,

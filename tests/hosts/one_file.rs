@@ -10,7 +10,7 @@ use std::os::unix::fs::PermissionsExt;
 
 pub const SECRET: &str = "etc/rocketmq-agent/cluster.secret";
 pub const FILE: &str = "etc/rocketmq-agent/cluster.toml";
-const WITNESS: &str = "[sync]\nhosts = [\"vm1\", \"vm2\", \"vm3\"]\n[[host]]\nname = \"vm3\"\naddress = \"10.77.0.3\"\n\
+pub const WITNESS: &str = "[sync]\nhosts = [\"vm1\", \"vm2\", \"vm3\"]\n[[host]]\nname = \"vm3\"\naddress = \"10.77.0.3\"\n\
                        witness = true\n";
 
 pub fn until_works_from(lab: &Lab, hosts: &[&str], generation: u64) {

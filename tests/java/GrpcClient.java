@@ -8,11 +8,15 @@ import java.util.HashMap;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.TimeUnit;
 import org.apache.rocketmq.client.apis.ClientConfiguration;
 import org.apache.rocketmq.client.apis.ClientConfigurationBuilder;
 import org.apache.rocketmq.client.apis.ClientException;
 import org.apache.rocketmq.client.apis.ClientServiceProvider;
 import org.apache.rocketmq.client.apis.StaticSessionCredentialsProvider;
+import org.apache.rocketmq.client.apis.consumer.ConsumeResult;
 import org.apache.rocketmq.client.apis.consumer.FilterExpression;
 import org.apache.rocketmq.client.apis.consumer.SimpleConsumer;
 import org.apache.rocketmq.client.apis.message.MessageView;
@@ -23,6 +27,7 @@ import org.apache.rocketmq.client.apis.producer.Producer;
  *
  *   java GrpcClient send --endpoints HOST:PORT[;HOST:PORT] --topic T --count N --prefix P
  *   java GrpcClient receive --endpoints ... --topic T --group G --count N --prefix P
+ *   java GrpcClient push ...: as receive, with a PushConsumer. With --stay true it runs until its input ends.
  *
  * More options: --access-key NAME --secret-file FILE, --tls true.
  *
@@ -46,8 +51,14 @@ public final class GrpcClient {
         }
         ClientConfiguration configuration = builder.build();
         int count = Integer.parseInt(options.get("count"));
-        boolean sends = arguments[0].equals("send");
-        boolean all = sends ? send(configuration, options, count) : receive(configuration, options, count);
+        boolean all;
+        if (arguments[0].equals("send")) {
+            all = send(configuration, options, count);
+        } else if (arguments[0].equals("push")) {
+            all = push(configuration, options, count);
+        } else {
+            all = receive(configuration, options, count);
+        }
         // Threads of the client may go on for a while.
         System.exit(all ? 0 : 1);
     }
@@ -67,6 +78,30 @@ public final class GrpcClient {
             System.out.println("sent=" + acknowledged);
         }
         return acknowledged == count;
+    }
+
+    private static boolean push(ClientConfiguration configuration, Map<String, String> options, int count)
+        throws Exception {
+        Set<String> bodies = ConcurrentHashMap.newKeySet();
+        CountDownLatch missing = new CountDownLatch(count);
+        ClientServiceProvider.loadService().newPushConsumerBuilder()
+            .setClientConfiguration(configuration)
+            .setConsumerGroup(options.get("group"))
+            .setSubscriptionExpressions(Collections.singletonMap(options.get("topic"), FilterExpression.SUB_ALL))
+            .setMessageListener(message -> {
+                String body = StandardCharsets.UTF_8.decode(message.getBody()).toString();
+                if (body.startsWith(options.get("prefix")) && bodies.add(body)) {
+                    missing.countDown();
+                }
+                return ConsumeResult.SUCCESS;
+            })
+            .build();
+        boolean all = missing.await(PATIENCE_MILLIS, TimeUnit.MILLISECONDS);
+        System.out.println("received=" + bodies.size());
+        if (options.containsKey("stay")) {
+            System.in.read();
+        }
+        return all;
     }
 
     private static boolean receive(ClientConfiguration configuration, Map<String, String> options, int count)

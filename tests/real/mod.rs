@@ -8,7 +8,8 @@ pub mod runner;
 mod running;
 mod sender;
 
-pub use outside::{grpc_client, make_jar, sha256};
+#[allow(unused_imports, reason = "no test program uses all of it")]
+pub use outside::{grpc_client, grpc_command, make_jar, sha256};
 pub use running::RunningCluster;
 pub use sender::{Sender, Sent};
 

@@ -10,15 +10,18 @@ use std::{
 
 /// Runs the official gRPC client, rocketmq-client-java.
 pub fn grpc_client(arguments: &[&str], endpoints: &str) -> Output {
-    let folder = made("grpc-client");
-    let output = Command::new("java")
-        .args(["-Xmx128m", "-cp"])
+    grpc_command(arguments, endpoints).output().unwrap()
+}
+
+pub fn grpc_command(arguments: &[&str], endpoints: &str) -> Command {
+    let (folder, mut command) = (made("grpc-client"), Command::new("java"));
+    command
+        .args(["-Xmx128m", "-XX:TieredStopAtLevel=1", "-cp"])
         .arg(format!("{0}/lib/*:{0}", folder.display()))
         .arg("GrpcClient")
         .args(arguments)
-        .args(["--endpoints", endpoints])
-        .output();
-    output.unwrap()
+        .args(["--endpoints", endpoints]);
+    command
 }
 
 /// Creates a stand-in for the exporter. It starts like a Spring Boot jar, serves HTTP on `server.port`, and records the

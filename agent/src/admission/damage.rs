@@ -35,7 +35,7 @@ const REPAIR: Duration = Duration::from_secs(90);
 impl Admission {
     /// Returns the time of an instance's permit, if it is older than `age` and the log must be compared again.
     fn doubted(&self, name: &InstanceName, age: Duration) -> Option<Timestamp> {
-        let written = self.written(name).filter(|it| clock::now().since(it.permit.at) >= age)?;
+        let written = self.written(name).filter(|it| !it.is_voter && clock::now().since(it.permit.at) >= age)?;
         let has_branch =
             |home: &Path| branches::note(home).read().is_ok_and(|all| all.is_some_and(|all| all.is_open()));
         if written.home.as_deref().is_some_and(has_branch)

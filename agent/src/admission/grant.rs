@@ -11,6 +11,7 @@ use crate::{
 use anyhow::{Context, ensure};
 use rocketmq_agent_domain::{
     admission::{
+        Grounds,
         offsets::Offsets,
         start::{Consumers, Grant, RewindOrder},
     },
@@ -29,6 +30,9 @@ impl Admission {
     pub fn accept_loss(&self, name: &InstanceName) -> anyhow::Result<()> {
         let inventory = self.inventory()?;
         let seeker = Seeker::local(self, &inventory, name)?;
+        if seeker.launch.is_voter() {
+            return Ok(self.grant(seeker.launch, seeker.facts.host, Grounds::Clean)?);
+        }
         ensure!(
             !seeker.launch.partners.is_empty(),
             text!("{name} has no other member to lose anything to", "{name} 没有其他成员，不会因此丢失什么")

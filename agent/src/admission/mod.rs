@@ -85,6 +85,9 @@ struct Written {
     /// The folder with the note of the instance's branches.
     #[serde(default)]
     home: Option<PathBuf>,
+    /// The log has DLedger's format, in which the agent finds no damage.
+    #[serde(default)]
+    is_voter: bool,
 }
 
 fn abort_of(launch: &Launch) -> Option<PathBuf> {
@@ -195,6 +198,7 @@ impl Admission {
             file_size,
             abort,
             home: Some(launch.directory.clone()),
+            is_voter: launch.is_voter(),
         };
         self.write(&self.path(instance, PERMIT), &written)?;
         let _ = fs::remove_file(self.path(instance, PENDING));
@@ -276,8 +280,12 @@ impl Admission {
 
     /// Gives a running instance a permit to start again in this boot, unless its permit was revoked.
     pub fn runs(&self, launch: &Launch) {
-        let Some(partner) = launch.partners.first() else { return };
         let name = &launch.instance;
+        let granted = || self.written(name).map(|it| it.permit.partner);
+        let Some(partner) = &launch.partners.first().cloned().or_else(|| granted().filter(|_| launch.is_voter()))
+        else {
+            return;
+        };
         let mut revoked = self.revoked.lock().unwrap_or_else(PoisonError::into_inner);
         let granted = match self.written(name) {
             // Its log was deleted while it ran, or it is to be resynced: it is compared at its next start.
@@ -331,7 +339,7 @@ fn read<T: DeserializeOwned>(path: &Path) -> Option<T> {
 
 impl Gate for Admission {
     fn admits(&self, launch: &Launch) -> bool {
-        launch.partners.is_empty() || self.permit(&launch.instance).is_some()
+        !launch.needs_permit() || self.permit(&launch.instance).is_some()
     }
 
     fn review(&self, instance: &InstanceName) {

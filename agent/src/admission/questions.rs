@@ -6,7 +6,7 @@ use crate::{
     store::{
         branches,
         commit_log::{Source, boundary, compare, departure, fork, lost_branch},
-        elected,
+        elected, state,
     },
     supervise,
     sync::{self, LinkError, ledger::Ledger},
@@ -33,6 +33,10 @@ impl Seeker<'_> {
             Question::Clock => Answer::Clock((self.admission.began.elapsed(), clock::now())),
             Question::Notes => Answer::Notes(Box::new(self.notes()?)),
             Question::Log => Answer::Extent(self.log.extent().await?),
+            // A log that cannot be read is not known to be gone.
+            Question::HasMessages => {
+                Answer::Flag(state::has_log(&self.store.commit_log, self.admission.account) != Some(false))
+            }
             Question::IsOccupied => Answer::Flag(supervise::occupant_of(self.launch)?.is_some()),
             Question::Lock => {
                 self.lock = supervise::lock(self.launch)?;

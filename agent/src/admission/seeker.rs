@@ -41,7 +41,7 @@ impl<'s> Seeker<'s> {
         let (mut seeker, Inventory { cluster, desired, .. }) = (Self::local(admission, inventory, name)?, inventory);
         seeker.book = AddressBook::find(desired.host.clone(), &cluster.topology, &admission.settings)?;
         seeker.facts.has_channel = seeker.book.is_some();
-        for host in &seeker.launch.partners {
+        for host in seeker.facts.instance.broker.iter().flat_map(|it| it.others()).map(|it| &it.host) {
             let channel = Channel::open(seeker.book.clone(), &cluster.topology, desired, host, &seeker.store.broker)?;
             seeker.channels.insert(host.clone(), channel);
         }

@@ -3,6 +3,7 @@
 use super::{
     changes, exit_code, history,
     language::{complain, safe, say},
+    lockout,
     progress::RollOut,
     question::says_yes,
     status, unread,
@@ -190,7 +191,8 @@ async fn commit(settings: &Settings, change: Change<'_>, how: &How) -> anyhow::R
             if before.leaving(&next.placement).next().is_some() {
                 leaving.unknown.extend(check_copies(settings, (before, &next.placement), answers).await?);
             }
-            changes::between(held.document(), &next)?.into()
+            let lockout = lockout::warning(held.document(), &next, confirm_within.is_some()).await;
+            (changes::between(held.document(), &next)? + &lockout).into()
         }
     };
     write!(io::stdout(), "{}", safe(&shown))?;

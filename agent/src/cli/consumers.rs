@@ -20,7 +20,7 @@ use anyhow::{Context, bail};
 use comfy_table::{Table, presets};
 use futures_util::future::{join, join_all, select_ok};
 use rocketmq_agent_domain::{
-    desired::namesrv_addresses,
+    desired::{namesrv_addresses, proxy_addresses},
     health::consumers::{Backlog, merged, sort},
     language::Text,
     vocabulary::{self, BrokerName, Line},
@@ -93,12 +93,13 @@ impl Consumers {
             Box::pin(async move { NameServer::new(client, format!("{address}"), TIMEOUT).cluster_info().await })
         };
         let routes = select_ok(namesrvs.into_iter().map(ask)).await.context(none)?.0;
-        let declared = &cluster.topology.declared;
+        let (declared, proxies) = (&cluster.topology.declared, proxy_addresses(&cluster.topology, &cluster.placement));
         let of_group = async |group: BrokerName| {
             let mut why = text!("no NameServer lists it", "NameServer 里没有它").into();
             // The master comes first. Without it, consumers read from a slave and commit there.
             for address in routes.groups.get(group.as_str()).into_iter().flat_map(|it| it.addresses.values()) {
-                match Survey::default().of(&Broker::new(client, address, TIMEOUT), &self.groups, declared).await {
+                let broker = Broker::new(client, address, TIMEOUT);
+                match Survey::default().through(client, &proxies).of(&broker, &self.groups, declared).await {
                     Ok(backlogs) => return Ok(backlogs),
                     Err(error) if error.is_answer() => return Err((group, Text::of(&error).into())),
                     Err(error) => why = Text::of(&error).into(),

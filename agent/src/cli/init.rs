@@ -10,6 +10,7 @@ use super::{
 use crate::{
     config::{cluster::Cluster, inventory::Inventory, neighbours, settings::Settings},
     daemon::goal,
+    doctor,
     host::machine,
     rocketmq::distribution::DistributionSource,
     setup,
@@ -56,6 +57,8 @@ pub(super) struct Init {
     zones: Vec<OfHosts<Zone>>,
     #[arg(long, value_name = "NAME=ADDRESS", conflicts_with = "mode", help = help!("A small third host that runs only a controller; two hosts then fail over by themselves (mode controller)", "只运行 controller 的第三台小主机；两台主机因此可以自动故障转移（controller 模式）"))]
     witness: Option<OfHost<Address>>,
+    #[arg(long, help = help!("Admit only clients with a key; the administrator's key is made now, and `join` fetches it", "只接纳有密钥的客户端；管理员的密钥现在生成，`join` 会取得它"))]
+    acl: bool,
 }
 
 /// What an option says of one host.
@@ -127,6 +130,19 @@ impl Init {
             setup::make_folder_of(&settings.secret_file)?;
             trust::make(&settings.secret_file, false)?;
         }
+        match &cluster.topology.acl {
+            Some(acl) if is_new && !acl.key_file.exists() => {
+                setup::make_folder_of(&acl.key_file)?;
+                trust::make(&acl.key_file, false)?;
+                let (name, path) = (&acl.access_key, acl.key_file.display());
+                say(text!(
+                    "clients need a key; that of {name} is in {path}",
+                    "客户端需要密钥；{name} 的密钥在 {path}"
+                ))?;
+            }
+            Some(_) => {}
+            None => say(doctor::access::OPEN)?,
+        }
         start(&settings, config, is_new || !has_secret).await?;
         let others = cluster.topology.hosts.iter().map(|host| &host.name).filter(|name| **name != me);
         for host in others {
@@ -151,7 +167,7 @@ impl Init {
         let path = &settings.cluster_file;
         let is_asked = !self.says_something();
         if !is_new {
-            if is_asked {
+            if is_asked && !self.acl {
                 return Ok(Cluster::read_in_place(path, &settings.state_dir)?);
             }
             bail!(text!(
@@ -160,7 +176,7 @@ impl Init {
                 path.display()
             ));
         }
-        let witness = self.witness.as_ref().map(|it| it.host.clone());
+        let (witness, is_closed) = (self.witness.as_ref().map(|it| it.host.clone()), self.acl);
         let outline = match is_asked && io::stdin().is_terminal() {
             true => questions::outline()?,
             false => self.outline()?,
@@ -172,15 +188,20 @@ impl Init {
         );
         let others: Vec<_> =
             outline.hosts.iter().map(|it| &it.name).filter(|it| Some(*it) != witness.as_ref()).collect();
-        let text = witness
+        let mut text = witness
             .as_ref()
             .and_then(|it| with_witness(&outline.text(), &others, it))
             .unwrap_or_else(|| outline.text());
+        if is_closed {
+            // Beside the cluster file, so that each cluster of a host has its own. A string of JSON is one of TOML.
+            let key_file = serde_json::json!(path.with_file_name("acl.key").display().to_string());
+            text += &format!("\n[acl]\naccess_key = \"rocketmq-admin\"\nkey_file = {key_file}\n");
+        }
         Ok(Cluster::from_text(path, text, None).inspect_err(|_| complain(mistakes))?)
     }
 
     fn says_something(&self) -> bool {
-        let Self { hosts, release, version, mode, name, zones, witness } = self;
+        let Self { hosts, release, version, mode, name, zones, witness, acl: _ } = self;
         !hosts.is_empty()
             || !zones.is_empty()
             || release.is_some()
@@ -192,7 +213,7 @@ impl Init {
 
     /// The cluster that the options describe.
     fn outline(self) -> anyhow::Result<Outline> {
-        let Self { hosts, release, version, mode, name, zones, witness } = self;
+        let Self { hosts, release, version, mode, name, zones, witness, acl: _ } = self;
         let mut zones: Vec<_> = zones.into_iter().flat_map(|it| it.0).collect();
         if hosts.is_empty() {
             let why = text!(

@@ -92,6 +92,7 @@ impl Join {
         if is_new {
             // With the secret the token is used. If anything fails after that, the same command goes on from there.
             let secrets = if has_secret { None } else { Some(issuer.secret().await?) };
+            fetch_key(&issuer, &cluster, name).await?;
             if is_unnamed {
                 setup::name_host(config, name)?;
             }
@@ -111,6 +112,24 @@ impl Join {
         follow(&settings, name, issuer).await?;
         Ok(exit_code::code(exit_code::OK))
     }
+}
+
+/// Fetches the key of `[acl]` for a host that runs brokers and has none. Without it, the agent says what is missing.
+async fn fetch_key(issuer: &Issuer, cluster: &Cluster, host: &HostName) -> anyhow::Result<()> {
+    let has_brokers = cluster.topology.host(host).is_some_and(|it| it.brokers);
+    let Some(path) = cluster.topology.acl.as_ref().map(|it| &it.key_file).filter(|it| has_brokers && !it.exists())
+    else {
+        return Ok(());
+    };
+    match issuer.acl_key().await {
+        Ok(key) => {
+            setup::make_folder_of(path)?;
+            crate::host::files::write_file(path, format!("{key}\n").as_bytes(), 0o600, None)?;
+            say(text!("the key of [acl] is in {}", "[acl] 的密钥在 {}", path.display()))?;
+        }
+        Err(error) => say(text!("warning: copy {} by hand: {error}", "警告：请手工复制 {}：{error}", path.display()))?,
+    }
+    Ok(())
 }
 
 /// Returns whether this host has the cluster's secret already, as after a `join` that was interrupted.

@@ -33,6 +33,7 @@ mod init;
 mod invite;
 mod join;
 mod language;
+mod lockout;
 pub mod log;
 mod manual;
 mod membership;

@@ -110,6 +110,10 @@ fn describe(name: &InstanceName, found: &ResyncPlan) -> std::io::Result<()> {
             "它的其他消息保留在日志旁边的 set-aside-* 目录里"
         ))?;
     }
+    let unknown = crate::store::parts::unknown(&found.store).unwrap_or_default().join(", ");
+    if found.kept.0 == 0 && !unknown.is_empty() {
+        say(text!("warning: the new store will not have these: {unknown}", "警告：新的存储不会有这些：{unknown}"))?;
+    }
     say(match found.surplus.size().0 > 0 {
         true => text!(
             "its master lacks up to {} of them. Consumers cannot read these after the resync",

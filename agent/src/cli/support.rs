@@ -53,6 +53,7 @@ impl Support {
             true => Archive::in_file(io::stdout().as_fd().try_clone_to_owned()?.into(), &name),
             false => Archive::create(&path, &name).with_context(cannot)?,
         };
+        support::add_cluster_files(&mut archive, &settings).with_context(cannot)?;
         let report = ask_agent(&mut archive, own_agent(&settings)).await.with_context(cannot)?;
         let dumped = if self.threads { Dumped::All } else { Dumped::silent_in(report.as_ref()) };
         support::gather(&mut archive, &settings, config, &dumped).with_context(cannot)?;

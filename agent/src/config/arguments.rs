@@ -12,6 +12,16 @@ use std::ffi::OsString;
 /// # Errors
 /// An argument is wrong however it is read. The error quotes it as it was typed.
 pub fn matches(mut command: Command, mut arguments: Vec<OsString>) -> Result<ArgMatches, clap::Error> {
+    // A command that takes a word would take such an option for that word.
+    for at in 1..arguments.len() {
+        let is_value = arguments[at - 1].to_string_lossy().starts_with('-');
+        let word = arguments[at].to_str().filter(|it| !is_value && !it.starts_with('-'));
+        if let Some([option]) = word.map(meant).as_deref()
+            && option.strip_prefix("--").is_some_and(|name| name == "help" || has_option(&command, name))
+        {
+            arguments[at] = option.into();
+        }
+    }
     let mut first: Option<(usize, clap::Error)> = None;
     loop {
         let error = match command.try_get_matches_from_mut(&arguments) {
@@ -27,6 +37,11 @@ pub fn matches(mut command: Command, mut arguments: Vec<OsString>) -> Result<Arg
         arguments.splice(at..=at, meant.into_iter().map(OsString::from));
         first = Some((at, error));
     }
+}
+
+fn has_option(command: &Command, name: &str) -> bool {
+    command.get_arguments().any(|it| it.get_long() == Some(name))
+        || command.get_subcommands().any(|it| has_option(it, name))
 }
 
 /// Returns the argument that an error is about, and its place.
@@ -87,6 +102,16 @@ mod tests {
         ] {
             assert_eq!(read(words), Ok(["2m-2s-sync", "改了，“A”"].map(str::to_owned)), "{words:?}");
         }
+    }
+
+    #[test]
+    fn an_option_with_a_pasted_dash_is_no_text_to_send() {
+        let read = |word: &str| {
+            let command = Command::new("agent").subcommand(Command::new("notify").arg(Arg::new("text")));
+            matches(command, ["agent", "notify", word].map(OsString::from).into()).map_err(|error| error.kind())
+        };
+        assert_eq!(read("–help").unwrap_err(), clap::error::ErrorKind::DisplayHelp);
+        assert!(read("–hello").is_ok());
     }
 
     #[test]

@@ -219,6 +219,7 @@ fn webhook(section: &Section<'_, '_>) -> Option<Way> {
             "",
         );
     }
+    let url = rocketmq_agent_domain::vocabulary::trimmed(&url.value).to_owned();
     let (format, secret) = (choice(section, "format", &Format::ALL).unwrap_or(Format::Json), section.text("secret"));
     if let Some(secret) = secret.as_ref().filter(|_| !matches!(format, Format::DingTalk | Format::Feishu)) {
         let what = text!("is only for the formats dingtalk and feishu", "只用于 dingtalk 和 feishu 格式");
@@ -230,7 +231,7 @@ fn webhook(section: &Section<'_, '_>) -> Option<Way> {
             text!("set format, or remove it", "设置 format，或去掉它"),
         );
     }
-    Some(Way::Webhook(Webhook { url: url.value, format, secret: secret.map(|it| it.value.trim().to_owned()) }))
+    Some(Way::Webhook(Webhook { url, format, secret: secret.map(|it| it.value.trim().to_owned()) }))
 }
 
 fn mail(section: &Section<'_, '_>) -> Option<Way> {

@@ -9,6 +9,7 @@ use self::writer::Writer;
 use super::{
     Goal, Jvm, TIMEOUT,
     fences::{self, BrokerFences, Running},
+    lease::News,
     registration, wake_up,
 };
 use crate::{
@@ -22,7 +23,7 @@ use rocketmq_agent_domain::{
     health::{
         acks::Acks,
         durability::{self, Alone, Step},
-        facts::{BrokerFacts, SyncState},
+        facts::BrokerFacts,
         fence::Process,
         sync_policy::may_be_cut_off,
     },
@@ -37,12 +38,11 @@ use tracing::{debug, info, warn};
 pub(super) async fn run(
     mut jvm: Jvm,
     fenced: watch::Sender<Running>,
-    mut news: watch::Receiver<Option<SyncState>>,
+    mut news: watch::Receiver<News>,
     mut acks: watch::Receiver<Acks>,
 ) {
     let mut opened = pin!(registration::until_due(jvm.clone()).fuse());
     let (mut task, mut slave) = (Task::new(jvm.clone(), fenced), wake_up::Slave::default());
-    task.acks = acks.clone();
     loop {
         // Cancel-safe: the start goes on where it was, and a round stays pending.
         let goal = tokio::select! {
@@ -57,7 +57,9 @@ pub(super) async fn run(
         let Some(goal) = goal else { return };
         let found = goal.desired.instance(&jvm.name).zip(jvm.facts());
         let Some((instance, mut facts)) = found.filter(|_| !goal.waits) else { continue };
-        if let (Some(members), Some(state)) = (&mut facts.members, news.borrow().clone()) {
+        let News { state, is_unheard } = news.borrow().clone();
+        (task.acks, task.is_unheard) = (*acks.borrow(), is_unheard);
+        if let (Some(members), Some(state)) = (&mut facts.members, state) {
             members.sync = Some(Fact::Known(state));
         }
         slave.converge(&jvm.client, instance, &facts).await;
@@ -71,7 +73,8 @@ struct Task {
     answered_at: Option<Timestamp>,
     /// How many members it was last seen to wait for.
     waits_for: Option<u32>,
-    acks: watch::Receiver<Acks>,
+    acks: Acks,
+    is_unheard: bool,
     memory: Memory,
     writer: Writer,
     fenced: watch::Sender<Running>,
@@ -85,7 +88,8 @@ impl Task {
             began: Instant::now(),
             answered_at: None,
             waits_for: None,
-            acks: watch::channel(Acks::default()).1,
+            acks: Acks::default(),
+            is_unheard: false,
             memory: Memory::default(),
             writer,
             fenced,
@@ -96,7 +100,7 @@ impl Task {
         let (Some(expected), desired, launch) = (&instance.broker, &*goal.desired, &instance.launch) else { return };
         let expected = &mut expected.clone();
         expected.spare(&self.jvm.inputs.turns.borrow().shutdowns);
-        let asks = needs_hosts(expected, broker, *self.acks.borrow(), goal.config_hosts.len());
+        let asks = needs_hosts(expected, broker, self.acks, goal.config_hosts.len());
         let hosts = if asks { self.jvm.inputs.peers.others().await } else { BTreeMap::new() };
         let holds = self.jvm.inputs.turns.borrow().holds.clone();
         let Fact::Known(config) = &broker.config else {
@@ -115,7 +119,8 @@ impl Task {
             has_forked: expected.sync && !expected.slaves().is_empty() && branches::is_open(launch),
             hosts: &hosts,
             is_in_minority: asks && may_be_cut_off(&desired.host, &goal.config_hosts, &hosts),
-            acknowledging: self.acks.borrow().acknowledging,
+            is_unheard: self.is_unheard,
+            acknowledging: self.acks.acknowledging,
         };
         if let Some(fencing) = self.memory.observe(&facts) {
             // The report names a fence before the broker shows it.

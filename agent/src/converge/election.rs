@@ -1,14 +1,19 @@
 //! Has the controllers elect another master.
 
+use super::Jvm;
 use crate::rocketmq::{
     heir,
     remoting::{Broker, Client, Controller, Replica},
 };
 use anyhow::bail;
-use rocketmq_agent_domain::desired::Partner;
+use rocketmq_agent_domain::{desired::Partner, health::disk};
 use std::{net::SocketAddr, time::Duration};
+use tokio::time::sleep;
+use tracing::warn;
 
 const TIMEOUT: Duration = Duration::from_secs(3);
+/// The pause after each attempt to leave a bad disk.
+const AGAIN: Duration = Duration::from_secs(20);
 
 /// A planned election in one group.
 pub struct Election<'e> {
@@ -45,5 +50,31 @@ impl Election<'_> {
             Some((host, found)) => bail!("its member on {host} lacks unread messages: {found}"),
             None => Ok(None),
         }
+    }
+}
+
+/// Has another member elected while this master's disk is full or has failed. Its fence would stop the group's sends.
+pub(super) async fn off_bad_disk(mut jvm: Jvm) {
+    while let Some(goal) = jvm.round().await {
+        let (name, desired) = (&jvm.name, &goal.desired);
+        let Some(instance) = desired.instance(name).filter(|_| jvm.is_reported(disk::must_hand_over)) else { continue };
+        let Some(expected) = instance.broker.as_ref().filter(|it| it.has_controllers()) else { continue };
+        let hosts = jvm.inputs.peers.others().await;
+        let is_fit = |other: &&Partner| {
+            let mut all = hosts.get(&other.host).and_then(|it| it.known()).into_iter().flat_map(|it| &it.instances);
+            !other.is_drained && all.any(|it| it.instance == *name && disk::can_take_over(it))
+        };
+        let (heirs, master) = (Vec::from_iter(expected.others().into_iter().filter(is_fit)), instance.address);
+        let election = Election { cluster: &desired.cluster, group: name.as_str(), master, heirs };
+        match election.hold(&jvm.client, &desired.controllers).await {
+            Ok(None) => {}
+            Ok(Some(heir)) => {
+                warn!(instance = %name, "{name}: its disk takes no messages, so {} is the master now", heir.broker_address);
+            }
+            Err(error) => {
+                warn!(instance = %name, "{name}: its disk takes no messages, and it cannot hand over: {error:#}")
+            }
+        }
+        sleep(AGAIN).await;
     }
 }

@@ -22,17 +22,24 @@ use tokio::{sync::watch, time::sleep};
 const EVERY: Duration = Duration::from_millis(500);
 const TIMEOUT: Duration = Duration::from_millis(1500);
 
-/// `news` gets what the controllers say while sends wait for a slave that is gone. It is newer than the probe's facts.
-pub(super) async fn run(mut jvm: Jvm, news: watch::Sender<Option<SyncState>>) {
+/// What the controllers say while sends wait for a slave that is gone. It is newer than the probe's facts.
+#[derive(Debug, Clone, Default, PartialEq, Eq)]
+pub(super) struct News {
+    pub state: Option<SyncState>,
+    /// No slave is left, and most controllers are silent.
+    pub is_unheard: bool,
+}
+
+pub(super) async fn run(mut jvm: Jvm, news: watch::Sender<News>) {
     let (mut lease, began, mut slaves) = (None, Instant::now(), Vec::<Socket>::new());
-    let tell = |state: Option<SyncState>| news.send_if_modified(|it| std::mem::replace(it, state) != *it);
+    let tell = |next: News| news.send_if_modified(|it| std::mem::replace(it, next) != *it);
     while let Some(goal) = jvm.round().await {
         let Some(instance) = goal.desired.instance(&jvm.name) else { continue };
         let Some(expected) = instance.broker.as_ref().filter(|it| it.has_controllers()) else { continue };
         let is_fixed = jvm.facts().is_some_and(|it| it.config.known().is_some_and(quorum::is_fixed));
         let (lease, all) = (lease.get_or_insert_with(|| Lease::new(is_fixed)), expected.others().len());
         if !lease.is_held() && jvm.is_reported(|it| it.role == Role::Slave) {
-            tell(None);
+            tell(News::default());
             continue;
         }
         for look in 0.. {
@@ -47,8 +54,12 @@ pub(super) async fn run(mut jvm: Jvm, news: watch::Sender<Option<SyncState>>) {
                 true => ask(&jvm, &goal, instance, expected).await,
                 false => (Standing::Settled, None),
             };
-            tell(state);
-            if lease.has_run_out(if slaves.is_empty() { standing } else { Standing::Followed }, began.elapsed()) {
+            let standing = if slaves.is_empty() { standing } else { Standing::Followed };
+            let is_unheard = standing == Standing::CutOff && state.is_none() && lease.is_held();
+            tell(News { state, is_unheard });
+            if lease.has_run_out(standing, began.elapsed())
+                && !(is_unheard && is_held_back(&jvm, instance, all + 1).await)
+            {
                 jvm.inputs.cuts.depose(jvm.pid);
             }
             if !asks && slaves.is_empty() || jvm.inputs.rounds.has_changed().unwrap_or(true) {
@@ -57,6 +68,12 @@ pub(super) async fn run(mut jvm: Jvm, news: watch::Sender<Option<SyncState>>) {
             sleep(EVERY).await;
         }
     }
+}
+
+/// Returns whether a master waits for all its members by their number.
+async fn is_held_back(jvm: &Jvm, instance: &Instance, members: usize) -> bool {
+    let config = jvm.broker(instance, super::TIMEOUT).config().await;
+    config.is_ok_and(|it| quorum::is_fixed(&it) && quorum::waits_for_all(&it, members))
 }
 
 /// Returns the standing that a member has without a slave, and its group's state.

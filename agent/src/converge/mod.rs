@@ -144,13 +144,14 @@ impl Jvm {
         }
         // Long tables must not hold up the connection that sets fences.
         let beside = || Self { client: Client::new(TIMEOUT), ..self.clone() };
-        let (told, news) = watch::channel(None);
+        let (told, news) = watch::channel(lease::News::default());
         let (counted, acks) = watch::channel(Acks::default());
         tokio::join!(
             broker::run(self.clone(), fenced, news, acks),
             acks::run(beside(), counted),
             timers::run(beside()),
             lease::run(beside(), told),
+            election::off_bad_disk(beside()),
             rewind::run(beside()),
             queues::run(beside()),
             retention::run(self.clone()),

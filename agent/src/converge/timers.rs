@@ -9,19 +9,22 @@ use crate::{
 };
 use anyhow::Context;
 use rocketmq_agent_domain::{
-    desired::Instance,
+    desired::{Instance, launch::StoreIdentity},
     resend::Orphans,
     vocabulary::{Role, Timestamp},
 };
-use std::time::{Duration, Instant};
+use std::{
+    ops::Range,
+    time::{Duration, Instant},
+};
 use tokio::time::sleep;
-use tracing::{debug, warn};
+use tracing::warn;
 
 /// Longer than a master waits for its slave or its disk.
 const TIMEOUT: Duration = Duration::from_secs(15);
 /// How often the note is written. A timer that fell due since then can come twice after a change of master.
 const NOTED_EVERY: Duration = Duration::from_secs(600);
-/// The pause after a failed search, which may have read much.
+/// The pause after a failure. A search may have read much.
 const AGAIN: Duration = Duration::from_secs(20);
 const STEP: Duration = Duration::from_secs(1);
 
@@ -30,23 +33,36 @@ fn note(instance: &Instance) -> Note<Timestamp> {
     Note::new(&instance.launch.directory, "timers-delivered")
 }
 
+/// What a master still owes its consumers.
+#[derive(Default)]
+struct Debt {
+    /// Where its log has the timers that are not sent yet; `None` before the search.
+    lost: Option<Vec<Range<u64>>>,
+    /// The journal has said that something is left.
+    is_told: bool,
+}
+
 pub(super) async fn run(mut jvm: Jvm) {
-    let (mut is_searched, mut noted) = (false, None::<Instant>);
+    let (mut debt, mut noted) = (Debt::default(), None::<Instant>);
     while let Some(goal) = jvm.round().await {
         let has_wheel = |it: &&Instance| it.version.is_5() && it.broker.as_ref().is_some_and(|it| it.has_timer_wheel());
         let Some(instance) = goal.desired.instance(&jvm.name).filter(has_wheel) else { continue };
         let follows = jvm.is_reported(|it| it.role == Role::Slave);
-        is_searched &= !follows;
-        if !is_searched && jvm.is_reported(|it| it.role == Role::Master && it.answers && it.fences.is_empty()) {
-            if let Err(error) = search(&jvm, instance).await {
-                debug!(instance = %jvm.name, "{}: its long timers are checked later: {error:#}", jvm.name);
-                sleep(AGAIN).await;
-                continue;
+        if follows {
+            debt = Debt::default();
+        }
+        let serves = jvm.is_reported(|it| it.role == Role::Master && it.answers && it.fences.is_empty());
+        if serves
+            && !debt.is_paid()
+            && let Err(error) = debt.pay(&jvm, instance).await
+        {
+            if !std::mem::replace(&mut debt.is_told, true) {
+                warn!(instance = %jvm.name, "{}: long timers may be late, and the agent keeps trying: {error:#}", jvm.name);
             }
-            is_searched = true;
+            sleep(AGAIN).await;
         }
         let behind = jvm.facts().and_then(|facts| facts.runtime.known()?.timer_behind);
-        let is_due = (follows || is_searched) && noted.is_none_or(|at| at.elapsed() >= NOTED_EVERY);
+        let is_due = (follows || debt.is_paid()) && noted.is_none_or(|at| at.elapsed() >= NOTED_EVERY);
         if let Some(behind) = behind.filter(|_| is_due) {
             // The probe's figure may be a round old. An earlier note only costs duplicates, so a failure does no harm.
             let _ =
@@ -56,33 +72,60 @@ pub(super) async fn run(mut jvm: Jvm) {
     }
 }
 
-async fn search(jvm: &Jvm, instance: &Instance) -> anyhow::Result<()> {
-    let (name, master) = (&jvm.name, jvm.broker(instance, TIMEOUT));
-    let store = instance.launch.store.as_ref().context("it has no store")?;
+impl Debt {
+    fn is_paid(&self) -> bool {
+        self.lost.as_ref().is_some_and(Vec::is_empty)
+    }
+
+    async fn pay(&mut self, jvm: &Jvm, instance: &Instance) -> anyhow::Result<()> {
+        let (name, master) = (&jvm.name, jvm.broker(instance, TIMEOUT));
+        let store = instance.launch.store.as_ref().context("it has no store")?;
+        let lost = match &mut self.lost {
+            Some(lost) => lost,
+            None => self.lost.insert(search(jvm, instance, store, &master).await?),
+        };
+        if lost.is_empty() {
+            return Ok(());
+        }
+        let done = orphans::revive(lost, store, jvm.inputs.account, &master).await?;
+        if done.sent > 0 {
+            warn!(instance = %name, "{name}: {} long timers had left its wheel while it was a slave, and were sent again", done.sent);
+        }
+        anyhow::ensure!(
+            lost.is_empty(),
+            "it cannot take {} of them now: {:?} of {:?}",
+            lost.len(),
+            done.kept,
+            done.topics
+        );
+        Ok(())
+    }
+}
+
+async fn search(
+    jvm: &Jvm,
+    instance: &Instance,
+    store: &StoreIdentity,
+    master: &Broker,
+) -> anyhow::Result<Vec<Range<u64>>> {
     if master.max_offset(TIMER, 0).await? == 0 {
-        return Ok(());
+        return Ok(Vec::new());
     }
     // The slots that it passed as a slave end at its present position. The former master's clock may have been ahead.
-    let passed = clock::now().max(position(&master).await?.0) + STEP;
-    while position(&master).await?.0 < passed {
+    let passed = clock::now().max(position(master).await?.0) + STEP;
+    while position(master).await?.0 < passed {
         sleep(STEP).await;
     }
     let end = master.max_offset(TIMER, 0).await?;
-    while master.max_offset(TIMER, 0).await? - position(&master).await?.1 < end {
+    while master.max_offset(TIMER, 0).await? - position(master).await?.1 < end {
         sleep(STEP).await;
     }
     // The broker counts a message as indexed a moment before its record is written.
     sleep(STEP).await;
     anyhow::ensure!(jvm.is_reported(|it| it.role == Role::Master), "it is no longer the master");
-    let delivered = note(instance).read().ok().flatten().unwrap_or(passed).min(passed);
-    let done = orphans::revive(Orphans::new(delivered, passed), store, jvm.inputs.account, &master).await?;
-    if done.sent > 0 {
-        warn!(instance = %name, "{name}: {} long timers had left its wheel while it was a slave, and were sent again", done.sent);
-    }
-    if !done.kept.is_empty() {
-        warn!(instance = %name, "{name}: some long timers cannot be sent again: {:?}", done.kept);
-    }
-    Ok(())
+    // Without the note, no timer is known to have been delivered.
+    let delivered = note(instance).read().ok().flatten().unwrap_or_default().min(passed);
+    orphans::find(Orphans::new(delivered, passed), store, jvm.inputs.account).await
 }
 
 /// Returns a time that the timer has reached, and how many messages it has not indexed.

@@ -1,42 +1,63 @@
 //! When the certificates that this host shows run out: its own for config sync, and those of its instances. In: settings, the
 //! launches. Out: an end for each file. A file that cannot be read has none; `doctor` says what is wrong with it.
 
-use crate::{config::settings::Settings, sync::trust};
+use crate::{config::settings::Settings, rocketmq::tls, sync::trust};
 use rocketmq_agent_domain::{
     desired::Instance,
     rocketmq::{
         properties,
         tls::{config_file, shown},
     },
-    vocabulary::{Line, Timestamp},
+    vocabulary::{Line, Role, Timestamp},
 };
 use std::{
     collections::{BTreeMap, BTreeSet},
     fs,
+    net::SocketAddr,
     path::PathBuf,
+    sync::{Arc, Mutex, PoisonError},
     time::{Duration, Instant},
 };
 
 /// Whoever renews a certificate need not tell the agent.
 const AGAIN: Duration = Duration::from_secs(60);
 
+type Ends = BTreeMap<Line, Timestamp>;
+
 #[derive(Debug, Default)]
 pub(super) struct Certificates {
     read: Option<Instant>,
-    ends: BTreeMap<Line, Timestamp>,
+    of_files: Ends,
+    /// The earliest end of what the instances serve, by their file. RocketMQ reloads a certificate only with a new key.
+    served: Arc<Mutex<Ends>>,
 }
 
 impl Certificates {
     /// The end of each, at most a minute old.
-    pub fn look(&mut self, settings: &Settings, instances: &[Instance]) -> BTreeMap<Line, Timestamp> {
+    pub fn look(&mut self, settings: &Settings, instances: &[Instance]) -> Ends {
         if self.read.is_none_or(|read| read.elapsed() >= AGAIN) {
             let own = settings.certificates().map(|own| own.certificate);
-            let servers = instances.iter().map(|it| &it.launch).filter(|launch| !launch.role.is_jar());
-            let files = own.into_iter().chain(servers.filter_map(|launch| shown_by(&launch.arguments))).collect();
-            (self.read, self.ends) = (Some(Instant::now()), ends(&files));
+            let servers = instances.iter().filter(|it| !it.launch.role.is_jar());
+            let servers = Vec::from_iter(servers.filter_map(|it| Some((it, shown_by(&it.launch.arguments)?))));
+            let files = own.into_iter().chain(servers.iter().map(|(_, file)| file.clone())).collect();
+            (self.read, self.of_files) = (Some(Instant::now()), ends(&files));
+            // The main port of a proxy has a certificate of its own.
+            let asked = servers.into_iter().filter(|(it, _)| it.launch.role != Role::Proxy);
+            tokio::spawn(ask(asked.map(|(it, file)| (it.address, file)).collect(), Arc::clone(&self.served)));
         }
-        self.ends.clone()
+        let served = self.served.lock().unwrap_or_else(PoisonError::into_inner);
+        self.of_files.iter().map(|(file, end)| (file.clone(), *served.get(file).unwrap_or(end).min(end))).collect()
     }
+}
+
+async fn ask(servers: Vec<(SocketAddr, PathBuf)>, served: Arc<Mutex<Ends>>) {
+    let mut found = Ends::new();
+    for (address, file) in servers {
+        if let Some(end) = tls::served(address).await.and_then(|it| Some(trust::validity_of(&it).ok()?.until())) {
+            found.entry(file.display().to_string().into()).and_modify(|it| *it = end.min(*it)).or_insert(end);
+        }
+    }
+    *served.lock().unwrap_or_else(PoisonError::into_inner) = found;
 }
 
 fn ends(files: &BTreeSet<PathBuf>) -> BTreeMap<Line, Timestamp> {

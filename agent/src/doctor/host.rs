@@ -9,7 +9,9 @@ use crate::{
         web,
     },
     peers::reach::{self, Reached},
+    rocketmq::tls,
     supervise::{SupervisorError, occupant_of, systemd},
+    sync::trust::{Validity, validity_of},
 };
 use futures_util::future::join_all;
 use reqwest::header::DATE;
@@ -17,11 +19,14 @@ use rocketmq_agent_domain::{
     desired::{Instance, unit::SystemdRelease},
     language::Text,
     observed::ended::Occupant,
+    rocketmq::tls::config_file,
     topology,
-    vocabulary::Fact,
+    vocabulary::{Fact, InstanceName},
 };
 use std::{
+    collections::BTreeMap,
     net::SocketAddr,
+    path::Path,
     time::{Duration, SystemTime},
 };
 use tokio::join;
@@ -50,6 +55,8 @@ pub struct Host {
     pub public: Vec<Reached>,
     /// Which packets get through to the other hosts.
     pub ways: Vec<WayTo>,
+    /// When the certificate is valid that each NameServer, controller and broker of this host serves.
+    pub served: BTreeMap<InstanceName, Validity>,
 }
 
 /// The clock of another host.
@@ -86,8 +93,9 @@ impl Host {
         let from_there = join_all(others.iter().map(|(host, address)| ask_back(&own, host.clone(), *address)));
         let clock = systemd::clock_is_synchronised();
         let ways = join_all(others.iter().map(|(host, address)| ask_way(host.clone(), *address)));
-        let (clock, clocks, reached, public, from_there, ways) =
-            join!(clock, clocks, reach::dial(&asked), reach::dial(&public), from_there, ways);
+        let served = join_all(inventory.iter().flat_map(|it| &it.desired.instances).map(ask_certificate));
+        let (clock, clocks, reached, public, from_there, ways, served) =
+            join!(clock, clocks, reach::dial(&asked), reach::dial(&public), from_there, ways, served);
         let systemd = Fact::from(systemd::release().await);
         Self {
             settings,
@@ -100,6 +108,7 @@ impl Host {
             from_there,
             public,
             ways,
+            served: served.into_iter().flatten().collect(),
         }
     }
 
@@ -120,6 +129,15 @@ impl Host {
     pub fn occupant(instance: &Instance) -> Result<Option<Occupant>, SupervisorError> {
         occupant_of(&instance.launch)
     }
+}
+
+async fn ask_certificate(instance: &Instance) -> Option<(InstanceName, Validity)> {
+    let options = &instance.launch.arguments;
+    // A broker logs an error for each handshake that it cannot make.
+    let has_files =
+        options.iter().any(|it| it.starts_with("-Dtls.server.certPath")) || Path::new(config_file(options)).exists();
+    let address = Some(instance.address).filter(|_| has_files && !instance.launch.role.is_service())?;
+    Some((instance.launch.instance.clone(), validity_of(&tls::served(address).await?).ok()?))
 }
 
 /// Returns the agents of the other hosts.

@@ -4,6 +4,7 @@
 //!
 //! To add a check: write a file with a `CHECK`, and add a line to [`CHECKS`]. `tests/documents.rs` puts it on the page.
 
+pub mod access;
 mod account;
 mod address;
 mod certificate;
@@ -147,7 +148,7 @@ pub struct Report {
 }
 
 /// All checks, in the order in which a host is set up.
-pub static CHECKS: [&Check; 30] = [
+pub static CHECKS: [&Check; 31] = [
     &cluster_file::CHECK,
     &release::CHECK,
     &systemd::CHECK,
@@ -176,6 +177,7 @@ pub static CHECKS: [&Check; 30] = [
     &mtu::CHECK,
     &firewall::CHECK,
     &secrets::CHECK,
+    &access::CHECK,
     &certificate::CHECK,
     &tls::CHECK,
 ];

@@ -61,6 +61,7 @@ fn run(host: &Host) -> Vec<Finding> {
                 shown(options, &BTreeMap::new())
             }
         };
+        findings.extend(host.served.get(&instance.launch.instance).and_then(|it| judge_served(name, &found, it)));
         if !seen.iter().any(|(_, other)| *other == found) {
             findings.extend(judge_port(name, &found, enforces(options), account, is_5));
             seen.push((name, found));
@@ -118,6 +119,18 @@ fn judge_port(name: &str, shown: &Shown, enforces: bool, account: Option<Account
         }
         _ => Vec::new(),
     }
+}
+
+/// Returns a finding if an instance serves a certificate that ends before the one in its file.
+fn judge_served(name: &str, shown: &Shown, served: &trust::Validity) -> Option<Finding> {
+    let (path, now) = (shown.certificate.as_ref().filter(|_| !shown.makes_its_own)?, SystemTime::now());
+    trust::validity(Path::new(path)).ok().filter(|file| served.until() < file.until())?;
+    let what = text!("{name} still serves an older certificate than {path}", "{name} 出示的证书仍比 {path} 旧");
+    let fix = text!(
+        "run `rocketmq-agent restart {name}`: RocketMQ reloads a certificate only with a new key",
+        "运行 `rocketmq-agent restart {name}`：RocketMQ 只在密钥也更换时才重新加载证书"
+    );
+    Some(if served.holds(now) { Finding::warn(what, fix) } else { Finding::fail(what, fix) })
 }
 
 fn judge_certificate(path: &Path, account: Option<Account>) -> Finding {

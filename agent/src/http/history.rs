@@ -1,12 +1,13 @@
-//! `/v1/history`: the last changes of the cluster file. Values of secret keys are left out, because this is less guarded
+//! `/v1/history`: the last changes of the cluster file. Values that may be secret are left out, because this is less guarded
 //! than the file itself.
 
 use crate::sync;
 use rocketmq_agent_domain::{
+    cluster_file::concealed,
     explain::changes::effects,
     language::Text,
     register::{Entry, document::lines::differences},
-    vocabulary::{HostName, Line, Timestamp, blanked},
+    vocabulary::{HostName, Line, Timestamp},
 };
 use serde::Serialize;
 
@@ -37,7 +38,11 @@ pub(super) fn changes(documents: &sync::Handle) -> Vec<Change> {
         let document = entry.document();
         let before = index.checked_sub(1).map_or("", |before| entries[before].document().text());
         let by = document.change();
-        let lines = if index == 0 { Vec::new() } else { differences(&blanked(before), &blanked(document.text())) };
+        let lines = if index == 0 {
+            Vec::new()
+        } else {
+            differences(&concealed(before).text, &concealed(document.text()).text)
+        };
         Change {
             generation: document.generation(),
             at: by.map(|by| by.time),

@@ -10,6 +10,7 @@ use crate::{
         remoting::{Broker, Client, RemotingError, RequestCode, TOOLS_CONSUMER_GROUP},
     },
 };
+use futures_util::future::join_all;
 use rocketmq_agent_domain::{
     desired::Desired,
     health::{
@@ -22,6 +23,7 @@ use rocketmq_agent_domain::{
 };
 use std::{
     collections::{BTreeMap, BTreeSet},
+    net::SocketAddr,
     sync::Arc,
     time::Duration,
 };
@@ -46,10 +48,25 @@ pub type Backlogs = BTreeMap<InstanceName, Vec<Backlog>>;
 pub struct Survey {
     /// Leave the broker time between requests, and ask nothing more about a group that has read everything.
     is_gentle: bool,
+    /// A broker does not know the clients of a proxy.
+    proxies: Vec<Broker>,
     groups: BTreeMap<String, Stillness>,
 }
 
 impl Survey {
+    /// Counts the clients of these proxies too.
+    pub fn through(&mut self, client: &Client, proxies: &[SocketAddr]) -> &mut Self {
+        self.proxies = proxies.iter().map(|it| Broker::new(client, it.to_string(), TIMEOUT)).collect();
+        self
+    }
+
+    /// Counts a group's connections; `None` if a silent process may have some. Proxies tell each other of their clients.
+    async fn connections(&self, broker: &Broker, group: &str) -> Option<u64> {
+        let counts = join_all(self.proxies.iter().chain([broker]).map(|it| it.consumers(group))).await;
+        let most = counts.iter().flatten().map(Vec::len).max()?;
+        (most > 0 || counts.iter().all(Result::is_ok)).then_some(most as u64)
+    }
+
     /// Returns the backlogs of these consumer groups, or of all that have an offset on the broker.
     ///
     /// # Errors
@@ -104,7 +121,7 @@ impl Survey {
         let mut reading = broker.progress(group).await?;
         if !self.is_gentle || reading.queues.iter().any(|it| it.lag() > 0) {
             self.pause(1).await;
-            reading.connections = broker.consumers(group).await.ok();
+            reading.connections = self.connections(broker, group).await;
         }
         let now = clock::now();
         let mut backlogs = self.groups.entry(group.to_owned()).or_default().see(group, &reading, thresholds, now);
@@ -210,7 +227,8 @@ impl Watched {
     async fn look(&mut self, client: &Client, desired: &Desired, it: &InstanceReport) -> Option<Vec<Backlog>> {
         let address = desired.instance(&it.instance).filter(|_| it.max_offset != self.read_to)?.address;
         acl::renew(client, desired);
-        let found = self.survey.of(&Broker::new(client, address.to_string(), TIMEOUT), &[], &desired.declared).await;
+        let broker = Broker::new(client, address.to_string(), TIMEOUT);
+        let found = self.survey.through(client, &desired.proxies).of(&broker, &[], &desired.declared).await;
         // Dead letters with a limit are counted again, so that their finding ends when they are deleted.
         let is_read = |it: &Backlog| it.lag == 0 || it.kind() == Kind::DeadLetters && it.max_lag.is_none();
         self.read_to = it.max_offset.filter(|_| found.as_ref().is_ok_and(|all| all.iter().all(is_read)));

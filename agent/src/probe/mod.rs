@@ -8,12 +8,15 @@ mod copied;
 mod figures;
 mod members;
 mod namesrvs;
+mod others;
 mod pairs;
 mod replication;
 mod round;
+mod routes;
 mod services;
 mod silence;
 mod topics;
+mod users;
 
 use rocketmq_agent_domain::{
     desired::Desired,
@@ -125,7 +128,7 @@ fn is_settled(facts: &ServiceFacts) -> bool {
                 && broker.pairs.iter().all(|pair| pair.partner.known().is_some())
                 && broker.members.as_ref().is_none_or(|members| {
                     members.others.values().all(|other| other.known().is_some())
-                        && members.in_sync().known().is_some_and(|count| *count > members.others.len())
+                        && members.in_sync(|_, _| true).known().is_some_and(|count| *count > members.others.len())
                 })
                 && broker.is_connected()
         }

@@ -7,11 +7,14 @@ use super::{
     copied::Copied,
     members,
     namesrvs::{Namesrvs, Views},
+    others::others_of,
     pairs,
     replication::{Replication, see_all},
+    routes::Routes,
     services::{self, has_master},
     silence::{Track, is_new},
     topics::{Topics, Unreached},
+    users::UserComparisons,
 };
 use crate::{
     host::{machine, web},
@@ -24,13 +27,12 @@ use crate::{
 };
 use futures_util::future::{join, join_all};
 use rocketmq_agent_domain::{
-    desired::{Desired, ExpectedBroker, Instance, send_fence},
+    desired::{Desired, ExpectedBroker, Instance, conf, send_fence},
     health::{
         delays::{self, DelayClock},
         dispatch::DispatchClock,
         facts::{BrokerFacts, HaConnection, Runtime, ServiceFacts},
         forecast::DiskTrend,
-        hang::Others,
         lag::LagClock,
     },
     rocketmq::{flush, online::PERMISSION, timers},
@@ -45,7 +47,8 @@ use std::{
 const CONFIG_EVERY: Duration = Duration::from_secs(30);
 
 /// Keys that the agent reads although the cluster file need not set them.
-const WATCHED: [&str; 9] = [
+const WATCHED: [&str; 10] = [
+    conf::SKIPS_HANDSHAKE,
     timers::RETRY.name(),
     delays::KEY,
     PERMISSION,
@@ -79,6 +82,8 @@ pub(super) struct Prober {
     topics: Topics,
     copied: Copied,
     unreached: Unreached,
+    users: UserComparisons,
+    routes: Routes,
     began: Instant,
 }
 
@@ -96,6 +101,8 @@ impl Default for Prober {
             topics: Topics::default(),
             copied: Copied::default(),
             unreached: Unreached::default(),
+            users: UserComparisons::default(),
+            routes: Routes::default(),
             began: Instant::now(),
         }
     }
@@ -143,6 +150,8 @@ impl Prober {
                 };
                 if broker.runtime.known().is_some() {
                     broker.unreached = self.unreached.look(&self.client, (instance, pid), desired, views).await;
+                    broker.unreached.extend(self.users.look(&self.client, instance, desired, views).await);
+                    broker.wiped_at = self.routes.wiped_at(&self.client, &name, expected, broker).await;
                 }
             }
             let track = self.tracks.entry(name.clone()).or_insert_with(|| Track::new(pid));
@@ -285,11 +294,12 @@ impl Prober {
             registered,
             pairs: pairs::facts(partners, connections),
             members,
-            unauthorized,
+            unauthorized: unauthorized.or_else(|| self.client.wrong_key(broker.address())),
             permission,
             missing_topics: BTreeSet::new(),
             unreached: Vec::new(),
             lost_address,
+            wiped_at: Vec::new(),
         };
         InstanceAnswers { facts: ServiceFacts::Broker(Box::new(facts)), config: read, answered }
     }
@@ -306,59 +316,6 @@ impl Prober {
         let (lacks, answered) = namesrvs.facts(&self.client, instance.address, desired, is_new).await;
         let inside = instance.launch.controller_inside().map(|address| controllers.facts(address).0);
         InstanceAnswers { facts: ServiceFacts::Namesrv(lacks, inside), config: None, answered }
-    }
-}
-
-/// Returns whether the others answer: the other member of a broker's group, or the other NameServers.
-fn others_of(instance: &Instance, facts: &ServiceFacts, views: &Views, controllers: &Controllers) -> Others {
-    match facts {
-        // Proxies and jars work independently of each other.
-        ServiceFacts::Proxy(_) | ServiceFacts::Jar(_) => Others::Nobody,
-        ServiceFacts::Controller(_) => Others::Unknown(text!(
-            "the controllers elect another leader themselves",
-            "controller 会自己选出另一个领导者"
-        )),
-        ServiceFacts::Broker(broker) => {
-            match broker.pairs.iter().map(|pair| &pair.partner).max_by_key(|it| it.known().is_some()) {
-                None if broker.members.is_some() => others_of_member(instance, broker),
-                None => Others::Nobody,
-                Some(Fact::Known(_)) => Others::Answer,
-                Some(Fact::Unknown(why)) => {
-                    Others::Unknown(text!("the other member of its group: {why}", "它所在组的另一个成员：{why}"))
-                }
-            }
-        }
-        ServiceFacts::Namesrv(..)
-            if instance.launch.controller_inside().is_some_and(|inside| !controllers.do_without(inside)) =>
-        {
-            Others::Unknown(text!(
-                "too few of the other controllers answer to elect a leader",
-                "其他 controller 中回答的太少，选不出领导者"
-            ))
-        }
-        ServiceFacts::Namesrv(..) => {
-            let mut others = views.iter().filter(|(address, _)| **address != instance.address).peekable();
-            match (others.peek().is_none(), others.any(|(_, view)| view.known().is_some())) {
-                (true, _) => Others::Nobody,
-                (_, true) => Others::Answer,
-                _ => Others::Unknown(text!("no other NameServer answers", "没有其他 NameServer 回答")),
-            }
-        }
-    }
-}
-
-/// Returns whether enough other members answer to elect another master.
-fn others_of_member(instance: &Instance, facts: &BrokerFacts) -> Others {
-    let elections = instance.broker.as_ref().and_then(|broker| broker.elections.as_ref());
-    let (Some(elections), Some(members)) = (elections, &facts.members) else { return Others::Nobody };
-    let answering = members.others.values().filter(|other| other.known().is_some()).count();
-    match answering >= elections.least {
-        true => Others::Answer,
-        false => Others::Unknown(text!(
-            "other members of its group that answer: {answering}; needed: {}",
-            "它所在组的其他成员中有 {answering} 个回答，而需要 {} 个",
-            elections.least
-        )),
     }
 }
 

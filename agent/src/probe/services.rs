@@ -5,13 +5,13 @@ use super::{TIMEOUT, namesrvs::Views};
 use crate::{
     host::web,
     rocketmq::{
-        grpc,
-        remoting::{Client, ClusterInfo, NameServer},
+        grpc::{self, GrpcError},
+        remoting::{Client, ClusterInfo, NameServer, TOOLS_CONSUMER_GROUP},
     },
 };
 use rocketmq_agent_domain::{
     desired::Instance,
-    health::facts::{ProxyFacts, ServiceFacts},
+    health::facts::{GrpcAnswer, ProxyFacts, ServiceFacts},
     vocabulary::{Fact, Role},
 };
 use std::net::SocketAddr;
@@ -45,10 +45,24 @@ async fn proxy(client: &Client, instance: &Instance) -> (ServiceFacts, bool) {
     };
     let signer = client.signer();
     let proxy = grpc::Proxy { address: instance.address, over_tls, signer: signer.as_ref() };
-    let route = grpc::query_route(proxy, cluster, TIMEOUT);
-    let (route, remoting) = join!(route, remoting);
-    let answered = route.is_ok();
-    (ServiceFacts::Proxy(ProxyFacts { route: Fact::from(route), signed: signer.is_some(), remoting }), answered)
+    let ((route, assignment), remoting) = join!(over_grpc(proxy, cluster), remoting);
+    let answered = route.known().is_some();
+    (ServiceFacts::Proxy(ProxyFacts { route, assignment, signed: signer.is_some(), remoting }), answered)
+}
+
+/// Returns the answers for a sender and for a consumer.
+async fn over_grpc(mut proxy: grpc::Proxy<'_>, topic: &str) -> (Fact<GrpcAnswer>, Option<GrpcAnswer>) {
+    let mut route = grpc::query_route(proxy, topic, TIMEOUT).await;
+    // Until its restart, it runs with the TLS mode of its start.
+    if matches!(route, Err(GrpcError::Http(..) | GrpcError::Connect(..))) {
+        proxy.over_tls = !proxy.over_tls;
+        route = grpc::query_route(proxy, topic, TIMEOUT).await.or(route);
+    }
+    let assignment = match route {
+        Ok(_) => grpc::query_assignment(proxy, (topic, TOOLS_CONSUMER_GROUP), TIMEOUT).await.ok(),
+        Err(_) => None,
+    };
+    (Fact::from(route), assignment)
 }
 
 /// Returns whether a NameServer has a master of the cluster.

@@ -13,7 +13,7 @@ use crate::{
     supervise::{Supervisor, SupervisorError},
 };
 use rocketmq_agent_domain::{
-    desired::{Desired, Owner},
+    desired::{Desired, Owner, RenderedFile},
     observed::process::ProcessState,
     plan::Step,
     vocabulary::InstanceName,
@@ -65,13 +65,7 @@ pub async fn apply(
         }
         Step::WriteFile { path } => {
             if let Some(file) = desired.files.iter().find(|file| file.path == *path) {
-                let text = match desired.acl.as_ref().filter(|_| file.has_secret()) {
-                    Some(acl) => acl::filled(file, desired, &acl::credential(acl)?)?,
-                    None => file.text.clone(),
-                };
-                let owner = file_owner(file, account);
-                fences::before_writing(desired, file)?;
-                files::write_file(path, text.as_bytes(), file.mode, owner)?;
+                write(file, desired, account)?;
                 info!(file = %path.display(), "wrote {}", path.display());
             }
         }
@@ -102,6 +96,18 @@ pub async fn apply(
         }
     }
     Ok(())
+}
+
+fn write(file: &RenderedFile, desired: &Desired, account: Option<Account>) -> Result<(), ApplyError> {
+    let credential = desired.acl.as_ref().map(acl::credential).transpose();
+    let credential = if file.has_secret() { credential? } else { credential.ok().flatten() };
+    let text = match credential.as_ref().filter(|_| file.has_secret()) {
+        Some(credential) => acl::filled(file, desired, credential)?,
+        None => file.text.clone(),
+    };
+    acl::former::keep(desired, &file.path, credential.as_ref())?;
+    fences::before_writing(desired, file)?;
+    Ok(files::write_file(&file.path, text.as_bytes(), file.mode, file_owner(file, account))?)
 }
 
 /// Makes root the owner of a folder in place, so that what runs in it goes on. The folder itself comes first: from then

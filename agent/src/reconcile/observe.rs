@@ -7,7 +7,10 @@ use crate::{
         files::{self, FileError, Whose},
         machine, mounts,
     },
-    rocketmq::{acl, remoting::Credential},
+    rocketmq::{
+        acl::{self, accounts::AccountsError},
+        remoting::Credential,
+    },
     store::state,
     supervise::{Supervisor, SupervisorError, was_started},
 };
@@ -113,6 +116,9 @@ fn observe_file(
         Some(Fact::Unknown(why)) => return Ok(FileState::NoKey(why.clone())),
         Some(Fact::Known(credential)) => match acl::filled(file, desired, credential) {
             Ok(text) => text,
+            Err(error @ AccountsError::Broken { .. }) if file.path.exists() => {
+                return Ok(FileState::OlderAccounts(error.in_words()));
+            }
             Err(error) => return Ok(FileState::NoAccounts(error.in_words())),
         },
         None => file.text.clone(),

@@ -169,7 +169,7 @@ impl Remains {
         for entry in entries(base)? {
             let path = base.join(&entry);
             match entry.as_str() {
-                "agent.lock" => self.files.push(path),
+                "agent.lock" | crate::rocketmq::acl::former::FILE => self.files.push(path),
                 "dist" if is_folder(&path) => self.distributions(path)?,
                 _ if homes.contains(&path.as_path()) => {}
                 _ => self.foreign.push(path),

@@ -14,17 +14,17 @@ use rocketmq_agent_domain::{
     desired::launch::StoreIdentity,
     resend::{Orphans, Progress, revival},
 };
+use std::ops::Range;
 
-/// Searches a master's store, and sends what it finds to that master.
+/// Searches a master's store. Returns where its commit log has the lost timers.
 ///
 /// # Errors
-/// The store cannot be read, or the master takes no sends now.
-pub async fn revive(
+/// The store cannot be read.
+pub async fn find(
     mut search: Orphans,
     store: &StoreIdentity,
     account: Option<Account>,
-    master: &Broker,
-) -> anyhow::Result<Progress> {
+) -> anyhow::Result<Vec<Range<u64>>> {
     let (log, root) = (LocalLog::new(store.commit_log.clone(), account).uncached(), store.root.clone());
     let found = log.with(move |messages| {
         timers::read_all(&root, |record| {
@@ -37,21 +37,42 @@ pub async fn revive(
         })?;
         Ok(search.messages())
     });
-    let (found, mut progress) = (found.await?, Progress::default());
-    if found.is_empty() {
-        return Ok(progress);
-    }
-    let destination = master::destination(master, &store.broker).await?;
-    for range in found {
-        let Some(entry) = Entry::parse(0, log.bytes(range).await?) else { continue };
-        let obstacle = match revival(&entry.record(), &destination, clock::now()) {
-            Ok(Some(to)) => sender::send(master, OutgoingMessage::again(&entry.message, to)).await?,
-            Ok(None) => continue,
-            Err(obstacle) => Some(obstacle),
+    Ok(found.await?)
+}
+
+/// Sends timers to their master. Those that it cannot take now stay in `lost`, also after an error.
+///
+/// # Errors
+/// The store cannot be read, or the master takes no sends now.
+pub async fn revive(
+    lost: &mut Vec<Range<u64>>,
+    store: &StoreIdentity,
+    account: Option<Account>,
+    master: &Broker,
+) -> anyhow::Result<Progress> {
+    let (log, mut progress) = (LocalLog::new(store.commit_log.clone(), account).uncached(), Progress::default());
+    let (destination, mut all) = (master::destination(master, &store.broker).await?, std::mem::take(lost).into_iter());
+    while let Some(range) = all.next() {
+        let sent = async {
+            // Retention may have deleted it.
+            let Some(entry) = Entry::parse(0, log.bytes(range.clone()).await?) else { return Ok(()) };
+            let obstacle = match revival(&entry.record(), &destination, clock::now()) {
+                Ok(Some(to)) => sender::send(master, OutgoingMessage::again(&entry.message, to)).await?,
+                Ok(None) => return Ok(()),
+                Err(obstacle) => Some(obstacle),
+            };
+            match obstacle {
+                Some(obstacle) => {
+                    progress.keep(obstacle, entry.record().real_topic());
+                    lost.push(range.clone());
+                }
+                None => progress.sent += 1,
+            }
+            anyhow::Ok(())
         };
-        match obstacle {
-            Some(obstacle) => progress.keep(obstacle, entry.record().real_topic()),
-            None => progress.sent += 1,
+        if let Err(error) = sent.await {
+            lost.extend([range].into_iter().chain(all));
+            return Err(error);
         }
     }
     Ok(progress)

@@ -2,6 +2,7 @@
 //! needed, so a new key takes effect at once.
 
 pub mod accounts;
+pub mod former;
 
 use super::remoting::{Client, Credential};
 use crate::{config::door, host::files};
@@ -19,11 +20,13 @@ use rocketmq_agent_domain::{
     vocabulary::trimmed,
 };
 use std::{
+    collections::BTreeSet,
     env,
     fs::File,
     io,
     os::unix::fs::MetadataExt,
     path::{Path, PathBuf},
+    sync::Arc,
     time::Duration,
 };
 
@@ -82,6 +85,14 @@ pub fn credential(acl: &Acl) -> Result<Credential, KeyError> {
 pub fn renew(client: &Client, desired: &Desired) {
     client.sign_as(desired.acl.as_ref().and_then(|acl| credential(acl).ok()));
     client.speak_tls_to(desired.over_tls.clone());
+    let brokers = desired.instances.iter().filter(|it| it.broker.is_some());
+    let (base, folders) = (former::base(desired), Vec::from_iter(brokers.map(|it| it.launch.directory.clone())));
+    // The loop may not have rewritten the brokers' files yet.
+    client.fall_back_on(Arc::new(move || {
+        let mut all = Vec::from_iter(folders.iter().filter_map(|it| of_instance(it)).chain(former::read(&base)));
+        all.dedup();
+        all
+    }));
 }
 
 /// Returns the credential from the configuration files of a broker, below its instance's folder. Processes that run as
@@ -114,6 +125,8 @@ pub fn client(topology: &Topology, placement: &Placement, connect_timeout: Durat
     let client = Client::new(connect_timeout);
     client.sign_as(topology.acl.as_ref().map(credential).transpose()?);
     client.speak_tls_to(tls_addresses(topology, placement));
+    let bases = BTreeSet::from_iter(topology.hosts.iter().map(|host| host.base_dir.clone()));
+    client.fall_back_on(Arc::new(move || bases.iter().flat_map(|base| former::read(base)).collect()));
     Ok(client)
 }
 
@@ -146,7 +159,8 @@ pub fn filled(file: &RenderedFile, desired: &Desired, credential: &Credential) -
     match (file.text.strip_suffix(ACCOUNTS), &desired.acl, instance) {
         (Some(head), Some(acl), Some(instance)) => {
             let copies = accounts::copies(acl, &instance.launch.directory)?;
-            Ok(text(head) + copies.get(&file.path).map_or(accounts::NOBODY, String::as_str))
+            let copy = copies.get(&file.path).map_or(accounts::NOBODY, String::as_str);
+            accounts::check(&file.path, copy).map(|()| text(head) + copy)
         }
         _ => Ok(text(&file.text)),
     }

@@ -1,4 +1,4 @@
-//! Asks a proxy for the route of a topic over gRPC, as a client does, and returns the status of the answer.
+//! Asks a proxy over gRPC what a sender and a consumer ask first, and returns the status of the answer.
 //!
 //! gRPC is HTTP/2 with protobuf messages. This module writes and reads only the few protobuf fields that it needs.
 
@@ -21,7 +21,7 @@ use tokio::{
 };
 
 /// service.proto of rocketmq-apis 2.0.
-const QUERY_ROUTE: &str = "/apache.rocketmq.v2.MessagingService/QueryRoute";
+const SERVICE: &str = "/apache.rocketmq.v2.MessagingService";
 /// Largest accepted answer in bytes.
 const LARGEST: usize = 4 << 20;
 
@@ -41,7 +41,7 @@ pub enum GrpcError {
     #[error("{}", text!("{_0} answered with {_1}", "{_0} 回答的是 {_1}"))]
     Status(SocketAddr, Text),
     /// The answer's message cannot be parsed.
-    #[error("{}", text!("the answer of {_0} is not a QueryRouteResponse", "{_0} 的回答不是 QueryRouteResponse"))]
+    #[error("{}", text!("the answer of {_0} has no status", "{_0} 的回答里没有状态"))]
     Malformed(SocketAddr),
 }
 
@@ -61,10 +61,26 @@ pub struct Proxy<'s> {
 /// # Errors
 /// The proxy gave no valid gRPC answer. A refusal is a valid answer, not an error.
 pub async fn query_route(proxy: Proxy<'_>, topic: &str, limit: Duration) -> Result<GrpcAnswer, GrpcError> {
-    timeout(limit, ask(proxy, topic)).await.unwrap_or(Err(GrpcError::Timeout(proxy.address, limit)))
+    let request = route_request(proxy.address, topic);
+    timeout(limit, ask(proxy, "QueryRoute", &request)).await.unwrap_or(Err(GrpcError::Timeout(proxy.address, limit)))
 }
 
-async fn ask(proxy: Proxy<'_>, topic: &str) -> Result<GrpcAnswer, GrpcError> {
+/// Asks a proxy which queues a PushConsumer would read. The group must exist, or a broker creates it.
+///
+/// # Errors
+/// See [`query_route`].
+pub async fn query_assignment(
+    proxy: Proxy<'_>,
+    (topic, group): (&str, &str),
+    limit: Duration,
+) -> Result<GrpcAnswer, GrpcError> {
+    // QueryAssignmentRequest: topic = 1, group = 2, endpoints = 3.
+    let request = [resource(1, topic), resource(2, group), field(3, &endpoints(proxy.address))].concat();
+    let answer = timeout(limit, ask(proxy, "QueryAssignment", &request)).await;
+    answer.unwrap_or(Err(GrpcError::Timeout(proxy.address, limit)))
+}
+
+async fn ask(proxy: Proxy<'_>, method: &str, message: &[u8]) -> Result<GrpcAnswer, GrpcError> {
     let Proxy { address, over_tls, signer } = proxy;
     let connect = |error| GrpcError::Connect(address, error);
     let http = |error: hyper::Error| GrpcError::Http(address, error.into());
@@ -76,7 +92,7 @@ async fn ask(proxy: Proxy<'_>, topic: &str) -> Result<GrpcAnswer, GrpcError> {
     let mut request = Request::builder()
         .method(Method::POST)
         .version(Version::HTTP_2)
-        .uri(format!("{scheme}://{address}{QUERY_ROUTE}"))
+        .uri(format!("{scheme}://{address}{SERVICE}/{method}"))
         .header(header::CONTENT_TYPE, "application/grpc")
         .header(header::TE, "trailers")
         // A proxy refuses requests without this header (5.5.0 `GrpcMessagingApplication.validateContext`).
@@ -88,7 +104,7 @@ async fn ask(proxy: Proxy<'_>, topic: &str) -> Result<GrpcAnswer, GrpcError> {
         let now = httpdate::fmt_http_date(SystemTime::now());
         request = request.header(header::AUTHORIZATION, signer.authorization(&now)).header("x-mq-date-time", now);
     }
-    let request = request.body(Full::from(framed(&route_request(address, topic))));
+    let request = request.body(Full::from(framed(message)));
     let request = request.map_err(|error| GrpcError::Http(address, error.into()))?;
     let response = sender.send_request(request).await.map_err(http)?;
     let (head, body) = response.into_parts();
@@ -111,14 +127,21 @@ async fn shake_hands(
     Ok((sender, tokio::spawn(connection)))
 }
 
-/// Encodes a QueryRouteRequest: topic = 1 (Resource: name = 2), endpoints = 2 (Endpoints: scheme = 1, addresses = 2
-/// (Address: host = 1, port = 2)). The answer directs clients to these endpoints.
+/// Encodes a QueryRouteRequest: topic = 1, endpoints = 2.
 fn route_request(address: SocketAddr, topic: &str) -> Vec<u8> {
+    [resource(1, topic), field(2, &endpoints(address))].concat()
+}
+
+/// Encodes a field of type Resource: name = 2.
+fn resource(number: u8, name: &str) -> Vec<u8> {
+    field(number, &field(2, name.as_bytes()))
+}
+
+/// Encodes Endpoints: scheme = 1, addresses = 2 (Address: host = 1, port = 2). The answer directs clients to them.
+fn endpoints(address: SocketAddr) -> Vec<u8> {
     let host = field(1, address.ip().to_string().as_bytes());
     let at = [host, [vec![2 << 3], varint(u64::from(address.port()))].concat()].concat();
-    let scheme = if address.is_ipv4() { 1 } else { 2 };
-    let endpoints = [vec![1 << 3, scheme], field(2, &at)].concat();
-    [field(1, &field(2, topic.as_bytes())), field(2, &endpoints)].concat()
+    [vec![1 << 3, if address.is_ipv4() { 1 } else { 2 }], field(2, &at)].concat()
 }
 
 /// Encodes a field of type bytes: its number, its length, the bytes.

@@ -5,6 +5,7 @@ use super::{
     backlog::{self, DELAYED, LEVELS, RETRY, REVIVE, TIMER},
     remoting::{Broker, RemotingError},
     unread::{self, TIMEOUT, counted, queues_of, spans, sure_spans},
+    users::Users,
 };
 use crate::host::clock;
 use anyhow::Context;
@@ -14,10 +15,11 @@ use rocketmq_agent_domain::{
         rewind::queues,
         unread::{Backlog, backlogs, before_heir},
     },
-    health::topics::is_of_users,
+    health::topics::{is_of_users, users_differ},
     language::Text,
     placement::Placement,
     register::document::intent::Move,
+    rocketmq::acl::{Generation, enforced},
     topology::Topology,
     vocabulary::HostName,
 };
@@ -81,6 +83,24 @@ impl Succession<'_> {
     pub async fn timers(self) -> anyhow::Result<Option<Text>> {
         let count = backlog::timers(&self.members().await?.0.runtime_info().await?);
         Ok((count > 0).then(|| Text::of(&count)))
+    }
+
+    /// Names the users that differ on the heir; `None` if there are none.
+    ///
+    /// # Errors
+    /// A member does not answer.
+    pub async fn users(self) -> anyhow::Result<Option<Text>> {
+        if self.topology.acl.as_ref().is_none_or(|acl| acl.generation != Generation::Two) {
+            return Ok(None);
+        }
+        let (master, heir) = self.members().await?;
+        let version = self.topology.version_of(&self.next.0);
+        // It has not restarted with `[acl]` yet, and admits everybody.
+        if !enforced(&master.config().await?, version).contains(&Generation::Two) {
+            return Ok(None);
+        }
+        let found = Users::of(&master).await?.differing(&Users::of(&heir).await?);
+        Ok(users_differ(&found).and_then(|cause| Some(cause.values.get("users")?.clone().into())))
     }
 
     /// Returns whether the heir keeps its queues in a form that the agents repair.

@@ -10,7 +10,7 @@ use rustls::{
     crypto::{CryptoProvider, ring},
     pki_types::{CertificateDer, ServerName, UnixTime},
 };
-use std::{io, sync::Arc};
+use std::{io, net::SocketAddr, sync::Arc, time::Duration};
 use tokio::net::TcpStream;
 use tokio_rustls::{TlsConnector, client::TlsStream};
 
@@ -27,6 +27,13 @@ pub async fn to_anyone(stream: TcpStream, protocols: &[&[u8]]) -> io::Result<Tls
     config.alpn_protocols = protocols.iter().map(|protocol| protocol.to_vec()).collect();
     let name = ServerName::from(stream.peer_addr()?.ip());
     TlsConnector::from(Arc::new(config)).connect(name, stream).await
+}
+
+/// Returns the certificates that a server presents now, its own first; `None` if it speaks no TLS or is silent.
+pub async fn served(address: SocketAddr) -> Option<Vec<CertificateDer<'static>>> {
+    let stream = async { to_anyone(TcpStream::connect(address).await?, &[]).await };
+    let stream = tokio::time::timeout(Duration::from_secs(5), stream).await.ok()?.ok()?;
+    stream.get_ref().1.peer_certificates().map(<[_]>::to_vec)
 }
 
 #[derive(Debug)]

@@ -3,7 +3,7 @@
 
 use super::remoting::{Broker, RemotingError, User, UserRights};
 use rocketmq_agent_domain::rocketmq::users;
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 /// A broker's users and their rights, by name.
 #[derive(Default)]
@@ -35,16 +35,40 @@ impl Users {
         self.users.iter().map(user).collect()
     }
 
-    pub fn is_empty(&self) -> bool {
-        self.users.is_empty() && self.rights.is_empty()
+    /// Returns the names of the users that only one of two brokers has, or whose key, status or rights differ.
+    pub fn differing(&self, other: &Self) -> BTreeSet<String> {
+        let is_same = |name: &String| {
+            let [own, others] = [self, other].map(|it| it.rights.get(name).map(UserRights::all).unwrap_or_default());
+            self.users.get(name) == other.users.get(name)
+                && own.iter().all(|it| others.contains(it))
+                && others.iter().all(|it| own.contains(it))
+        };
+        self.users.keys().chain(other.users.keys()).filter(|name| !is_same(name)).cloned().collect()
     }
 
-    /// Returns the users that a broker lacks, with their rights, and the rights of those that have none there.
-    #[must_use]
-    pub fn missing_in(mut self, has: &Self) -> Self {
-        self.users.retain(|name, _| !has.users.contains_key(name));
-        self.rights.retain(|name, _| !has.rights.contains_key(name));
-        self
+    /// Makes the named users of a broker equal to these. One that is missing here is disabled there, and none is enabled.
+    ///
+    /// # Errors
+    /// The broker refuses something; what came before it is there.
+    pub async fn impose(&self, names: &BTreeSet<String>, broker: &Broker) -> Result<(), RemotingError> {
+        let has = Self::of(broker).await?;
+        for name in names {
+            match (self.users.get(name), has.users.get(name)) {
+                (Some(user), None) => broker.create_user(user).await?,
+                (Some(user), Some(own)) if !own.is_disabled() => broker.update_user(user).await?,
+                (Some(user), Some(_)) | (None, Some(user)) => broker.update_user(&user.disabled()).await?,
+                (None, None) => {}
+            }
+            if self.users.contains_key(name) && self.rights.get(name) != has.rights.get(name) {
+                if let Some(rights) = has.rights.get(name) {
+                    broker.revoke(rights).await?;
+                }
+                if let Some(rights) = self.rights.get(name) {
+                    broker.grant(rights).await?;
+                }
+            }
+        }
+        Ok(())
     }
 
     /// Gives a new broker those of these users that it lacks, and the rights of those that have none there.

@@ -16,6 +16,7 @@ pub mod mark;
 pub mod master_tables;
 pub mod notes;
 pub mod offsets;
+pub mod parts;
 pub mod queue_reserve;
 pub mod queues;
 pub mod recovery;

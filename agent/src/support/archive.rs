@@ -2,6 +2,10 @@
 
 use crate::host::{clock, untrusted};
 use flate2::{Compression, read::GzDecoder, write::GzEncoder};
+use rocketmq_agent_domain::{
+    cluster_file::{Concealed, concealed, saved},
+    vocabulary::Saved,
+};
 use rocketmq_agent_domain::{language::Text, vocabulary::blanked};
 use std::{
     fs::File,
@@ -23,6 +27,8 @@ pub struct Archive {
     folder: String,
     /// What it should hold but does not, and why.
     lacks: Vec<Text>,
+    /// Values of the cluster file that units, rendered files and logs must not give away, the longest first.
+    concealed: Vec<String>,
 }
 
 impl Archive {
@@ -38,7 +44,7 @@ impl Archive {
     /// Begins an archive in a file or pipe that is open.
     pub fn in_file(file: File, folder: &str) -> Self {
         let tar = Builder::new(GzEncoder::new(file, Compression::default()));
-        Self { tar, folder: folder.to_owned(), lacks: Vec::new() }
+        Self { tar, folder: folder.to_owned(), lacks: Vec::new(), concealed: Vec::new() }
     }
 
     /// Adds the texts of another host's archive below a folder. It takes nothing that would unpack elsewhere.
@@ -62,12 +68,21 @@ impl Archive {
     /// # Errors
     /// The archive cannot be written. The other methods fail in the same way.
     pub fn add(&mut self, name: &str, text: &str) -> io::Result<()> {
-        let text = blanked(text);
+        let text = self.concealed.iter().fold(blanked(text), |text, value| text.replace(value, "…"));
         let mut header = Header::new_gnu();
         header.set_size(text.len() as u64);
         header.set_mode(0o600);
         header.set_mtime(clock::now().0 / 1000);
         self.tar.append_data(&mut header, format!("{}/{name}", self.folder), text.as_bytes())
+    }
+
+    /// Adds a cluster file without the values that may be secret, and keeps them out of all later texts.
+    pub fn add_cluster_file(&mut self, name: &str, bytes: &[u8]) -> io::Result<()> {
+        let Concealed { text, values } = concealed(&saved(bytes).unwrap_or_else(|_| Saved::decode(bytes).text));
+        // A shorter one would also match offsets and words.
+        self.concealed.extend(values.into_iter().filter(|it| it.len() >= 6));
+        self.concealed.sort_by_key(|it| std::cmp::Reverse(it.len()));
+        self.add(name, &text)
     }
 
     /// Adds a file of this host.

@@ -18,6 +18,7 @@ use crate::{
         unprivileged, untrusted,
     },
 };
+use rocketmq_agent_domain::cluster_file::LONGEST_FILE;
 use std::{
     fs,
     path::{Path, PathBuf},
@@ -30,18 +31,18 @@ const LOG_TAIL: u64 = 512 << 10;
 /// How many logs of each instance are kept, newest first.
 const LOGS: usize = 24;
 
-/// Collects everything that lies on this host.
+/// Adds the cluster files. They come first, because the archive learns from them which values to leave out.
 ///
 /// # Errors
 /// The archive cannot be written.
-pub fn gather(archive: &mut Archive, settings: &Settings, config: &Path, dumped: &Dumped) -> std::io::Result<()> {
-    let account = accounts::intended(settings.embedded.run_as);
-    archive.add("versions.txt", &host::versions())?;
-    archive.add_file("agent.toml", config)?;
-    archive.add_file("cluster.toml", &settings.cluster_file)?;
+pub fn add_cluster_files(archive: &mut Archive, settings: &Settings) -> std::io::Result<()> {
+    match untrusted::read(&settings.cluster_file, LONGEST_FILE) {
+        Ok(bytes) => archive.add_cluster_file("cluster.toml", &bytes)?,
+        Err(error) => archive.add_read("cluster.toml", &settings.cluster_file, Err(error))?,
+    }
     match Applied::read(&settings.state_dir) {
         Ok(Some(applied)) => {
-            archive.add("applied/cluster.toml", &applied.cluster_file)?;
+            archive.add_cluster_file("applied/cluster.toml", applied.cluster_file.as_bytes())?;
             archive.add("applied/placement.json", &serde_json::to_string_pretty(&applied.placement)?)?;
         }
         Ok(None) => archive.lacks(
@@ -50,6 +51,17 @@ pub fn gather(archive: &mut Archive, settings: &Settings, config: &Path, dumped:
         ),
         Err(error) => archive.lacks("applied", format!("{:#}", anyhow::Error::from(error))),
     }
+    Ok(())
+}
+
+/// Collects everything else that lies on this host.
+///
+/// # Errors
+/// The archive cannot be written.
+pub fn gather(archive: &mut Archive, settings: &Settings, config: &Path, dumped: &Dumped) -> std::io::Result<()> {
+    let account = accounts::intended(settings.embedded.run_as);
+    archive.add("versions.txt", &host::versions())?;
+    archive.add_file("agent.toml", config)?;
     match Inventory::applied(settings) {
         Ok(Some(inventory)) => {
             for instance in &inventory.desired.instances {

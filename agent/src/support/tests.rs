@@ -22,6 +22,7 @@ fn the_support_archive_of_a_broken_host_is_complete_and_has_no_secret() {
     fs::write(at("cluster.toml"), "[cluster]\nmode = \"2m2s\"\n[broker.config]\nsslPassword = \"hidden\"\n").unwrap();
     let settings = Settings { cluster_file: at("cluster.toml"), state_dir: at("state"), ..Settings::default() };
     let mut archive = Archive::create(&at("a.tar.gz"), "host").unwrap();
+    add_cluster_files(&mut archive, &settings).unwrap();
     gather(&mut archive, &settings, &at("agent.toml"), &Dumped::All).unwrap();
     let lacks = archive.finish().unwrap();
     assert!(lacks.iter().any(|line| line.starts_with("agent.toml: cannot read ")), "{lacks:?}");

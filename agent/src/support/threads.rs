@@ -12,7 +12,10 @@ use rocketmq_agent_domain::{
     language::Text,
     vocabulary::InstanceName,
 };
-use rustix::process::{Pid, PidfdFlags, Signal, pidfd_open, pidfd_send_signal};
+use rustix::{
+    io::Errno,
+    process::{Pid, PidfdFlags, Signal, kill_process, pidfd_open, pidfd_send_signal},
+};
 use std::{
     collections::BTreeSet,
     fs,
@@ -85,7 +88,11 @@ fn field<'a>(status: &'a str, key: &str) -> Option<&'a str> {
 fn dump(pid: u32, console: &Path, account: Option<Account>) -> io::Result<String> {
     let refused = |why: Text| Err(io::Error::other(why));
     let process = i32::try_from(pid).ok().and_then(Pid::from_raw).ok_or(io::ErrorKind::NotFound)?;
-    let process = pidfd_open(process, PidfdFlags::empty())?;
+    // Kernels before 5.3 have no pidfd. The signal is sent as the account, so a reused pid can only be another of its JVMs.
+    let pidfd = match pidfd_open(process, PidfdFlags::empty()) {
+        Err(Errno::NOSYS) => None,
+        opened => Some(opened?),
+    };
     let status = fs::read_to_string(format!("/proc/{pid}/status"))?;
     let caught = field(&status, "SigCgt:").and_then(|mask| u64::from_str_radix(mask, 16).ok()).unwrap_or_default();
     // The signal would end a JVM that has just started or has -Xrs, and many other programs.
@@ -98,7 +105,10 @@ fn dump(pid: u32, console: &Path, account: Option<Account>) -> io::Result<String
     let mut console = untrusted::file(console)?;
     console.seek(SeekFrom::End(0))?;
     // As its account, so that the signal can reach no process of another one.
-    unprivileged::run(account, || pidfd_send_signal(&process, Signal::QUIT))??;
+    unprivileged::run(account, || match &pidfd {
+        Some(pidfd) => pidfd_send_signal(pidfd, Signal::QUIT),
+        None => kill_process(process, Signal::QUIT),
+    })??;
     let (mut console, mut bytes, began) = (console.take(LONGEST), Vec::new(), Instant::now());
     loop {
         thread::sleep(PAUSE);

@@ -5,7 +5,7 @@
 
 mod copies;
 mod due;
-mod past;
+pub mod past;
 pub mod queues;
 mod rewinds;
 

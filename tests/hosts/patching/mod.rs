@@ -5,6 +5,7 @@
 mod reboots;
 mod slaves;
 mod updates;
+mod witness;
 
 use crate::{
     bring_up, failover, joining,
@@ -50,6 +51,17 @@ pub fn suites() -> Vec<Suite<Lab>> {
                 bring_up::stopping_the_hosts_leaves_no_abort_file,
             ],
         },
+        Suite {
+            name: "witness-off",
+            lab: || Lab::with_defaults("5.5.0", "controller", &["vm1", "vm2", "vm3"]).of_chosen_release(),
+            claims: claims![Lab:
+                failover::init_sets_up_two_hosts_and_a_witness,
+                witness::the_last_master_stays_readable_while_both_other_hosts_are_off,
+                witness::a_master_with_a_full_disk_hands_over,
+                bring_up::stopping_the_hosts_leaves_no_abort_file,
+            ],
+        },
+        suite!("voter-off", readme("5.5.0"), witness::explain_names_the_way_to_go_on_without_a_majority),
         suite!(
             "lost-slave",
             readme("5.5.0"),

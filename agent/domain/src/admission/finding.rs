@@ -36,6 +36,11 @@ findings! {
     WAITS_FOR_CONTROLLERS: "waits-for-controllers",
         "it waits for the controllers: {why}", "start the hosts of the controllers"
         => "它在等待 controller：{why}", "启动 controller 所在的主机";
+    WAITS_FOR_MEMBERS: "waits-for-members",
+        "its store is empty, and its vote could elect a member that lacks messages. Not known to have all: {hosts}",
+        "start the other members. If they are lost: `rocketmq-agent start {instance} --accept-loss`"
+        => "它的存储是空的，它的一票可能选出缺少消息的成员。不确定拥有全部消息的有：{hosts}",
+        "启动其他成员。如果它们已经丢失：`rocketmq-agent start {instance} --accept-loss`";
     STILL_MASTER: "waits-for-election",
         "the controllers still take its last process for the master", "wait: they notice its end within 20 s"
         => "controller 仍然把它的上一个进程当作主节点", "等待：它们会在 20 秒内发现该进程已结束";

@@ -4,6 +4,7 @@
 mod acl;
 mod address;
 pub mod choices;
+mod concealed;
 mod edit;
 mod parse;
 pub mod problem;
@@ -18,6 +19,7 @@ mod topics;
 
 pub use acl::AclFile;
 pub use address::{NAMESRV_PORT, addresses};
+pub use concealed::{Concealed, concealed};
 pub use edit::{with_groups, with_host, with_topics_from, without_group, without_host};
 pub use parse::{MOST_HOSTS, parse};
 pub use reader::{At, Properties, Section, quoted};

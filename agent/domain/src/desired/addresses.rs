@@ -29,6 +29,12 @@ pub fn controller_addresses(topology: &Topology, placement: &Placement) -> Vec<S
     seats.filter_map(|seat| Some(SocketAddr::new(topology.host(&seat.host)?.address, seat.port))).collect()
 }
 
+/// Returns the proxies' ports for the remoting protocol.
+pub fn proxy_addresses(topology: &Topology, placement: &Placement) -> Vec<SocketAddr> {
+    let seats = placement.services.iter().filter(|seat| seat.role == Role::Proxy);
+    seats.filter_map(|seat| Some(SocketAddr::new(topology.host(&seat.host)?.address, *seat.ports.get(1)?))).collect()
+}
+
 /// Returns the address at which a host reaches its own instances.
 pub(super) fn near(host: &Host) -> IpAddr {
     if host.nat { IpAddr::V4(Ipv4Addr::LOCALHOST) } else { host.address }

@@ -122,6 +122,9 @@ pub fn broker(
 
 /// With this key a broker sends heartbeats to the NameServers, and a slave stands in for its lost master.
 pub const ACTING: &str = "enableSlaveActingMaster";
+/// Without this key, a returning master registers only when it has the offsets of its acting slave. 5.5.0 cannot parse them
+/// once a consumer has pulled there (apache/rocketmq#10284), and tries for ever. The agent carries them over itself.
+pub const SKIPS_HANDSHAKE: &str = "skipPreOnline";
 /// With this key a NameServer names the slave as the read-only master of a group that has lost its own. It reads the key
 /// for each request (5.5.0 `RouteInfoManager.pickupTopicRouteData`).
 pub const SUPPORTS_ACTING: &str = "supportActingMaster";

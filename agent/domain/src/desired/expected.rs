@@ -2,6 +2,7 @@
 //! placement and a seat. Out: [`ExpectedBroker`].
 
 use super::conf;
+use super::conf::SKIPS_HANDSHAKE;
 use crate::{
     cluster_file::choices::SyncPolicy,
     placement::{
@@ -153,7 +154,9 @@ impl ExpectedBroker {
             Some(Flush::Sync) if self.alone_on_4x => flush::line_of_the_file(),
             _ => String::new(),
         };
-        flush + &if self.retries_timers { properties::line(timers::RETRY.name(), "true") } else { String::new() }
+        let skips = self.is_acting() && self.broker_id == MASTER_ID && !self.config.contains_key(SKIPS_HANDSHAKE);
+        let keys = [self.retries_timers.then_some(timers::RETRY.name()), skips.then_some(SKIPS_HANDSHAKE)];
+        keys.into_iter().flatten().fold(flush, |lines, key| lines + &properties::line(key, "true"))
     }
 
     /// Returns the number of its group's timeline.

@@ -127,6 +127,16 @@ pub struct Launch {
 }
 
 impl Launch {
+    /// Returns whether it is a member of DLedger.
+    pub fn is_voter(&self) -> bool {
+        self.store.as_ref().is_some_and(|it| matches!(it.format, StoreFormat::Dledger { .. }))
+    }
+
+    /// Returns whether it starts only with a permit.
+    pub fn needs_permit(&self) -> bool {
+        !self.partners.is_empty() || self.is_voter()
+    }
+
     /// Returns the address at which the host reaches the controller inside its NameServer.
     pub fn controller_inside(&self) -> Option<SocketAddr> {
         let port = port_inside(self.role, &self.ports)?;

@@ -17,7 +17,7 @@ mod site;
 mod targets;
 pub mod unit;
 
-pub use addresses::{controller_addresses, namesrv_addresses, tls_addresses};
+pub use addresses::{controller_addresses, namesrv_addresses, proxy_addresses, tls_addresses};
 pub use expected::{Elections, ExpectedBroker, Partner};
 pub use java_options::Java;
 pub use rendered::{Directory, Owner, RenderedFile};
@@ -106,6 +106,8 @@ pub struct Desired {
     pub controllers: Vec<SocketAddr>,
     /// Every NameServer of the cluster, at the address that hosts use.
     pub namesrvs: Vec<SocketAddr>,
+    /// Every proxy of the cluster, at its port for the remoting protocol.
+    pub proxies: Vec<SocketAddr>,
     /// Addresses that accept TLS connections only, among those that this host connects to, its own included.
     pub over_tls: BTreeSet<SocketAddr>,
     /// Every broker of the cluster with its brokerName.
@@ -196,6 +198,7 @@ pub fn desired(
         restarts_after_updates: topology.after_updates,
         controllers,
         namesrvs: site.namesrvs,
+        proxies: proxy_addresses(topology, placement),
         over_tls: site.over_tls,
         brokers: expected::brokers(topology, placement),
         declared: topology.declared.clone(),

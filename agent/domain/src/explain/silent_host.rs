@@ -37,7 +37,7 @@ pub(super) fn point(report: &ClusterReport, view: &HostView) -> Point {
     let Some(sighting) = sighting.filter(|it| it.presence != Presence::Runs) else { return point };
     let mut next = undrain(report);
     match found == finding::HOST_LOST {
-        true => next.extend(without(report, host, sighting)),
+        true => next.extend(without(report, host, sighting).into_iter().chain(without_votes(report))),
         false => next.push(cause.fix.clone()),
     }
     let why = match other {
@@ -70,6 +70,21 @@ fn undrain(report: &ClusterReport) -> Vec<Line> {
         .map(|it| step(&it.host).into())
         .into_iter()
         .collect()
+}
+
+/// Returns the step after which a sync master may go on alone although most config hosts are silent.
+fn without_votes(report: &ClusterReport) -> Option<Line> {
+    let own = report.of_host(&report.seen_from).filter(|it| it.mode.waits_for_slave())?;
+    let voters = &own.config.config_hosts;
+    let silent = Vec::from_iter(report.silent().filter(|host| voters.contains(*host)).map(HostName::as_str));
+    (voters.len() > 2 && (voters.len() - silent.len()) * 2 <= voters.len()).then(|| {
+        let (hosts, flags) = (silent.join(", "), silent.join(" --without "));
+        text!(
+            "no master goes on alone while most config hosts are silent. If nobody promotes on {hosts}: `rocketmq-agent apply --without {flags} -m REASON`",
+            "多数配置主机没有回答时，主节点不会独自继续。如果没有人在 {hosts} 上提升从节点：`rocketmq-agent apply --without {flags} -m REASON`"
+        )
+        .into()
+    })
 }
 
 /// Returns the steps for a host on which nothing answers.

@@ -23,6 +23,8 @@ use std::fmt::Display;
 
 /// This many new replication connections in three minutes are more than a restart causes.
 const LOOPS: usize = 6;
+/// `PermName.PERM_WRITE`.
+const WRITES: u64 = 2;
 
 pub(super) fn judge_broker(
     instance: &Instance,
@@ -31,13 +33,13 @@ pub(super) fn judge_broker(
     findings: &mut Findings,
 ) {
     let Some(expected) = &instance.broker else { return };
+    if let Some(said) = &facts.unauthorized {
+        report.answers = true;
+        findings.reasons.push(finding::UNAUTHORIZED.with(&[("who", &text!("it", "它")), ("said", said)]));
+    }
     let runtime = match &facts.runtime {
         Fact::Known(runtime) => runtime,
-        Fact::Unknown(_) if let Some(said) = &facts.unauthorized => {
-            report.answers = true;
-            findings.reasons.push(finding::UNAUTHORIZED.with(&[("who", &text!("it", "它")), ("said", said)]));
-            return;
-        }
+        Fact::Unknown(_) if report.answers => return,
         Fact::Unknown(why) => {
             findings.reasons.push(not_answering(why));
             return;
@@ -58,6 +60,7 @@ pub(super) fn judge_broker(
     findings.warnings.extend(facts.unreached.iter().cloned());
     findings.reasons.extend(facts.lost_address.map(|address| finding::ADDRESS_LOST.with(&[("address", &address)])));
     judge_permission(instance.launch.role, expected, facts, findings);
+    judge_routes(expected, facts, report, findings);
     if let (Some(elections), Some(members)) = (&expected.elections, &facts.members) {
         member::judge_member(expected, elections, facts, members, runtime, report, findings);
     } else {
@@ -148,13 +151,27 @@ fn tell_of_sends(expected: &ExpectedBroker, facts: &BrokerFacts, findings: &mut 
 /// Judges the permission of the broker's topics in the route. Without the write bit no client sends to this broker, and
 /// RocketMQ reports that nowhere. A cluster file that sets the permission does so on purpose.
 fn judge_permission(role: Role, expected: &ExpectedBroker, facts: &BrokerFacts, findings: &mut Findings) {
-    const WRITES: u64 = 2;
     if expected.config.contains_key(PERMISSION) {
         // `judge_config` reports a value that differs from the file's.
         return;
     }
     if let Some(permission) = facts.permission.filter(|permission| role == Role::Master && permission & WRITES == 0) {
         findings.reasons.push(finding::READ_ONLY.with(&[("permission", &permission)]));
+    }
+}
+
+/// Judges what `mqadmin wipeWritePerm` leaves behind. The broker itself knows nothing of it.
+fn judge_routes(expected: &ExpectedBroker, facts: &BrokerFacts, report: &mut InstanceReport, findings: &mut Findings) {
+    if facts.wiped_at.is_empty() {
+        return;
+    }
+    let namesrvs = Vec::from_iter(facts.wiped_at.iter().map(ToString::to_string)).join(";");
+    let cause = finding::WRITES_WIPED.with(&[("namesrvs", &namesrvs), ("group", &expected.group)]);
+    if facts.registered.iter().all(|(namesrv, it)| it.known().is_none() || facts.wiped_at.contains(namesrv)) {
+        report.access.permission = report.access.permission.map(|bits| bits & !WRITES);
+        findings.reasons.push(cause);
+    } else {
+        findings.warnings.push(cause);
     }
 }
 

@@ -2,7 +2,9 @@
 //! programs count too (DefaultMessageStore.CleanCommitLogService, 4.7.0 to 5.5.0).
 
 use super::{Findings, facts::Runtime, finding};
+use super::{fence::Fence, report::InstanceReport};
 use crate::rocketmq::DISK_REFUSES;
+use crate::vocabulary::{Cause, Role};
 
 /// From this ratio on, RocketMQ deletes its oldest messages, expired or not (diskSpaceCleanForciblyRatio).
 const DELETES: f64 = 0.85;
@@ -30,6 +32,18 @@ pub(super) fn judge_disk(runtime: &Runtime, findings: &mut Findings) {
         };
         findings.warnings.push(finding::DISK_FILLS.with(&[("percent", &percent), ("speed", &speed), (unit, &left)]));
     }
+}
+
+/// Returns whether a master takes no sends because of its disk.
+pub fn must_hand_over(it: &InstanceReport) -> bool {
+    it.role == Role::Master && (it.fences.contains(&Fence::DiskFull) || it.fences.contains(&Fence::DiskFailed))
+}
+
+/// Returns whether a member could take the sends of such a master. One that already deletes unexpired files could not for long.
+pub fn can_take_over(it: &InstanceReport) -> bool {
+    let deletes =
+        |cause: &Cause| cause.values.get("percent").and_then(|it| it.parse::<f64>().ok()) >= Some(DELETES * 100.0);
+    it.is_ready() && !it.warnings.iter().any(|cause| finding::DISK_DELETES.is(cause) && deletes(cause))
 }
 
 #[cfg(test)]

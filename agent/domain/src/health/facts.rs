@@ -33,17 +33,20 @@ pub struct BrokerFacts {
     pub pairs: Vec<PairFacts>,
     /// The other members, in a group that elects its master.
     pub members: Option<MemberFacts>,
-    /// What it answered if it does not accept this host's credential.
+    /// What it answered if it does not accept this host's credential. The other facts may come from a former key.
     pub unauthorized: Option<String>,
     /// `brokerPermission`: 4 for reading, 2 for writing (`PermName`); `None` if unknown.
     pub permission: Option<u64>,
     /// For a master: topics that it lacks and the other masters have. For a slave: topics and consumer groups that it
     /// has not copied. Only known gaps are listed.
     pub missing_topics: BTreeSet<String>,
-    /// What the cluster file declares of topics, consumer groups and users, and the broker does not have.
+    /// The topics, consumer groups and users that it should have and has not: those of the cluster file, and the users
+    /// of its master.
     pub unreached: Vec<Cause>,
     /// The address that the broker was started with, if its host has lost it and now has the one in the cluster file.
     pub lost_address: Option<IpAddr>,
+    /// For a master with its write permission: the NameServers whose routes lack that permission.
+    pub wiped_at: Vec<SocketAddr>,
 }
 
 impl BrokerFacts {
@@ -139,6 +142,8 @@ pub struct ControllerFacts {
 pub struct ProxyFacts {
     /// The answer over gRPC (QueryRoute) for a topic that every master of the cluster has.
     pub route: Fact<GrpcAnswer>,
+    /// The answer that a PushConsumer of that topic gets when it starts (QueryAssignment), if there is one.
+    pub assignment: Option<GrpcAnswer>,
     /// Whether the request was signed with a credential, which a working proxy accepts.
     pub signed: bool,
     /// Whether its port for the remoting protocol answers.

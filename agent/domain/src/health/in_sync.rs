@@ -1,10 +1,13 @@
 //! Defines "in sync": how far a slave may be behind its master, and what is safe at that lag. No other module compares
 //! a lag with a limit.
 
-use super::{facts::MemberFacts, report::InstanceReport};
+use super::{
+    facts::{MemberFacts, PartnerFacts},
+    report::InstanceReport,
+};
 use crate::vocabulary::{Fact, InstanceName, Size};
 use serde::{Deserialize, Serialize};
-use std::{collections::BTreeMap, fmt};
+use std::{collections::BTreeMap, fmt, net::SocketAddr};
 
 /// Bytes of its master's commit log that a slave lacks.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
@@ -61,12 +64,15 @@ impl MasterEnds {
 
 impl MemberFacts {
     /// Returns how many members of a group that elects its master are in sync, this one included. With controllers,
-    /// these are the members of the `SyncStateSet`; without them, the members that answer.
-    pub fn in_sync(&self) -> Fact<usize> {
+    /// these are the members of the `SyncStateSet`; without them, those that `replicate`.
+    pub fn in_sync(&self, replicates: impl Fn(&SocketAddr, &PartnerFacts) -> bool) -> Fact<usize> {
         match &self.sync {
             Some(Fact::Known(sync)) => Fact::Known(sync.in_sync.len()),
             Some(Fact::Unknown(why)) => Fact::Unknown(why.clone()),
-            None => Fact::Known(1 + self.others.values().filter(|other| other.known().is_some()).count()),
+            None => {
+                let others = self.others.iter().filter(|(at, it)| it.known().is_some_and(|it| replicates(at, it)));
+                Fact::Known(1 + others.count())
+            }
         }
     }
 

@@ -2,7 +2,8 @@
 //!
 //! A master drops a slave from its in-sync set as soon as their connection closes, without the controllers' consent (5.5.0
 //! `AutoSwitchHAService.removeConnection`). Unless its quorum is fixed, it then acknowledges alone, and cuts those
-//! messages off when it learns of the election.
+//! messages off when it learns of the election. A master that only misses the controllers may stay if its quorum is fixed:
+//! it acknowledges nothing, and could not start again without them.
 
 use super::facts::SyncState;
 use std::time::Duration;

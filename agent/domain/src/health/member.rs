@@ -4,7 +4,7 @@
 
 use super::{
     Findings,
-    facts::{BrokerFacts, MemberFacts, Runtime},
+    facts::{BrokerFacts, MemberFacts, PartnerFacts, Runtime},
     finding,
     in_sync::Lag,
     registration::{registers_as, registrations},
@@ -35,7 +35,7 @@ pub(super) fn judge_member(
     match master {
         Some(master) if master == own => {
             report.role = Role::Master;
-            judge_master(expected, elections, members, runtime, report, findings);
+            judge_master((expected, elections), facts, members, runtime, report, findings);
         }
         // A master that was paused registers again before it hears of its successor, which must not pass for its slave.
         Some(master) if let Some(other) = elected(members).filter(|it| **it != master.to_string()) => {
@@ -106,8 +106,8 @@ fn judge_registration(
 }
 
 fn judge_master(
-    expected: &ExpectedBroker,
-    elections: &Elections,
+    (expected, elections): (&ExpectedBroker, &Elections),
+    facts: &BrokerFacts,
     members: &MemberFacts,
     runtime: &Runtime,
     report: &mut InstanceReport,
@@ -123,7 +123,13 @@ fn judge_master(
         }
     }
     let (least, all) = (elections.least, elections.others.len() + 1);
-    let in_sync = match members.in_sync() {
+    // A member that the others do not know has no role, and so does not register.
+    let replicates = |address: &SocketAddr, other: &PartnerFacts| {
+        let mut listed = facts.registered.values().filter_map(Fact::known).flat_map(|it| it.values());
+        listed.any(|it| *it == address.to_string())
+            && Lag::between(runtime.max_offset, other.max_offset).is_within(expected.max_lag)
+    };
+    let in_sync = match members.in_sync(replicates) {
         Fact::Known(count) => count,
         Fact::Unknown(why) => {
             findings.warnings.push(finding::SYNC_UNKNOWN_OF_GROUP.with(&[("group", group), ("why", &why)]));
@@ -234,6 +240,7 @@ pub(crate) mod tests {
             missing_topics: Default::default(),
             unreached: Vec::new(),
             lost_address: None,
+            wiped_at: Vec::new(),
             permission: None,
             runtime: Fact::Known(Runtime { min_offset: Some(0), max_offset: 1000, ..Runtime::default() }),
             config: Fact::Known(expected.config.clone()),
@@ -355,6 +362,9 @@ pub(crate) mod tests {
         );
         let alone = judged("dledger", 1, |facts| [2, 3].into_iter().for_each(|host| lost(facts, host)));
         assert_eq!(ids(&alone.reasons), ["too-few-in-sync"]);
+        let group = || Fact::Known(BTreeMap::from([(0, address(1)), (3, address(2))]));
+        let beside_stranger = judged("dledger", 1, |facts| facts.registered.values_mut().for_each(|it| *it = group()));
+        assert_eq!(beside_stranger.access.copies, Some(2));
     }
 
     #[test]

@@ -10,7 +10,7 @@ pub mod consumers;
 mod controller;
 pub mod cut_off;
 pub mod delays;
-mod disk;
+pub mod disk;
 pub mod dispatch;
 pub mod drained;
 pub mod durability;

@@ -27,6 +27,10 @@ pub(super) fn judge_proxy(facts: &ProxyFacts, report: &mut InstanceReport, findi
             } else if *code != OK && !refused {
                 findings.reasons.push(finding::NO_ROUTE.with(&[("code", code), ("message", message)]));
             }
+            // Only a warning: a load balancer must not take the proxy from senders.
+            if let Some(GrpcAnswer { code, .. }) = facts.assignment.as_ref().filter(|it| *code == OK && it.code != OK) {
+                findings.warnings.push(finding::NO_ASSIGNMENT.with(&[("code", code)]));
+            }
         }
     }
     if let Fact::Unknown(why) = &facts.remoting {
@@ -59,8 +63,11 @@ mod tests {
             Fact::Unknown(why) => Fact::Unknown(why),
         };
         let running = ProcessState::Running { pid: 7, started_at: Timestamp(1), fingerprint: String::new() };
-        let facts = ServiceFacts::Proxy(ProxyFacts { route, signed, remoting });
+        let assignment = Some(GrpcAnswer { code: 50_001, message: "".into() });
+        let has_route = route.known().is_some_and(|it| it.code == OK);
+        let facts = ServiceFacts::Proxy(ProxyFacts { route, assignment, signed, remoting });
         let report = judge_instance(instance, &Fact::Known(running), Some(&facts));
+        assert_eq!(report.warnings.iter().any(|it| finding::NO_ASSIGNMENT.is(it)), has_route);
         (report.state, report.reasons.into_iter().map(|cause| cause.id.into()).collect())
     }
 

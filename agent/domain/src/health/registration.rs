@@ -1,7 +1,12 @@
 //! The rules for what the NameServers say of a broker.
 
 use super::{Findings, facts::BrokerFacts, finding};
-use crate::{desired::ExpectedBroker, placement::MASTER_ID, rocketmq::online::OnlineKey, vocabulary::Fact};
+use crate::{
+    desired::{ExpectedBroker, conf::SKIPS_HANDSHAKE},
+    placement::MASTER_ID,
+    rocketmq::online::OnlineKey,
+    vocabulary::Fact,
+};
 use std::{collections::BTreeMap, fmt::Display, net::SocketAddr};
 
 /// Returns what the NameServers have under its brokerName, and reports those that do not answer or that the broker was
@@ -42,7 +47,8 @@ pub(super) fn judge_registration(expected: &ExpectedBroker, facts: &BrokerFacts,
     let own = registers_as(expected, facts).to_string();
     // A master whose slave stood in for it registers only when the slave replicates from it again (5.5.0
     // `BrokerPreOnlineService`).
-    let waits = expected.is_acting() && expected.broker_id == MASTER_ID && facts.lacks_connection();
+    let skips = facts.config.known().is_some_and(|config| config.get(SKIPS_HANDSHAKE).is_some_and(|it| it == "true"));
+    let waits = expected.is_acting() && expected.broker_id == MASTER_ID && facts.lacks_connection() && !skips;
     for (namesrv, addresses) in registrations(facts, findings) {
         if waits && !addresses.contains_key(&MASTER_ID) {
             findings.reasons.push(finding::ISOLATED.with(&[("namesrv", &namesrv)]));

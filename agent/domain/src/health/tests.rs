@@ -75,6 +75,7 @@ fn healthy(instance: &Instance) -> BrokerFacts {
         missing_topics: Default::default(),
         unreached: Vec::new(),
         lost_address: None,
+        wiped_at: Vec::new(),
     }
 }
 

@@ -29,7 +29,7 @@ pub fn lost(before: &BTreeSet<String>, now: &BTreeSet<String>) -> Option<BTreeSe
 
 /// Returns the finding for a broker that lost topics or consumer groups at that time.
 pub fn lost_at_once(gone: &BTreeSet<String>, since: &dyn Display) -> Option<Cause> {
-    said(&finding::TOPICS_LOST, gone, Some(since))
+    said(&finding::TOPICS_LOST, ("topics", gone), Some(since))
 }
 
 /// The most topics that one message names.
@@ -37,20 +37,25 @@ const NAMED: usize = 5;
 
 /// Returns the finding for a master that lacks topics.
 pub fn missing_of_master(missing: &BTreeSet<String>) -> Option<Cause> {
-    said(&finding::TOPICS_MISSING, missing, None)
+    said(&finding::TOPICS_MISSING, ("topics", missing), None)
 }
 
 /// Returns the finding for a slave that lacks topics or consumer groups of its master.
 pub fn not_copied(missing: &BTreeSet<String>) -> Option<Cause> {
-    said(&finding::TOPICS_NOT_COPIED, missing, None)
+    said(&finding::TOPICS_NOT_COPIED, ("topics", missing), None)
 }
 
-fn said(finding: &Finding, missing: &BTreeSet<String>, since: Option<&dyn Display>) -> Option<Cause> {
+/// Returns the finding for a slave with other users than its master.
+pub fn users_differ(users: &BTreeSet<String>) -> Option<Cause> {
+    said(&finding::USERS_DIFFER, ("users", users), None)
+}
+
+fn said(finding: &Finding, (key, missing): (&str, &BTreeSet<String>), since: Option<&dyn Display>) -> Option<Cause> {
     let named: Vec<&str> = missing.iter().take(NAMED).map(String::as_str).collect();
     let (count, topics) = (missing.len(), named.join(", "));
     let more = count.checked_sub(NAMED).filter(|more| *more > 0);
     let more = more.as_ref().map(|more| more as &dyn Display);
-    let values = [("count", Some(&count as &dyn Display)), ("topics", Some(&topics)), ("more", more), ("since", since)];
+    let values = [("count", Some(&count as &dyn Display)), (key, Some(&topics)), ("more", more), ("since", since)];
     (count > 0).then(|| finding.with_known(&values))
 }
 

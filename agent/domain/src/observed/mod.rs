@@ -41,6 +41,8 @@ pub enum FileState {
     NoKey(Text),
     /// It needs the files that `acl.accounts_from` names, and this host lacks them, for this reason.
     NoAccounts(Text),
+    /// The operator's accounts cannot be parsed, so the broker keeps its last copy.
+    OlderAccounts(Text),
     /// It was written by hand for a broker that this agent never started, and has no copy yet.
     ByHand(ByHand),
 }

@@ -49,6 +49,11 @@ findings! {
         "`rocketmq-agent explain queues-differ` says how they are repaired"
         => "{host} 上 {group} 的队列与主节点的不同：{found}",
         "`rocketmq-agent explain queues-differ` 说明如何修复它们";
+    HEIR_ADMITS: "operation-waits",
+        "users of {group} on {host} differ from the master's: {found}",
+        "`rocketmq-agent explain users-differ` says how to make them equal"
+        => "{host} 上 {group} 的用户与主节点的不同：{found}",
+        "`rocketmq-agent explain users-differ` 说明如何使它们一致";
     STILL_MASTER: "operation-waits",
         "{host} has the master of {group}", "run `rocketmq-agent group switchover {group}`"
         => "{group} 的主节点在 {host} 上", "运行 `rocketmq-agent group switchover {group}`";

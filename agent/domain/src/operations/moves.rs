@@ -13,6 +13,7 @@ use crate::{
     health::{
         drained::could_serve,
         fence::Fence,
+        finding::USERS_DIFFER,
         report::{InstanceReport, in_words},
         sighting::Presence,
         turn::{self, Phase},
@@ -84,6 +85,9 @@ fn has_everything(next @ (group, host): &Move, facts: &Facts<'_>, memory: &mut M
     let lasts = memory.lasts("heir lacks", missing.is_some(), LACKS, facts.now);
     if let Some(cause) = missing.map(|found| cause(finding::HEIR_LACKS, &found)) {
         return Err(if lasts { Pause::Failure(in_words(&cause)) } else { cause.into() });
+    }
+    if let Some(users) = heir.warnings.iter().find(|it| USERS_DIFFER.is(it)).and_then(|it| it.values.get("users")) {
+        return Err(cause(finding::HEIR_ADMITS, users).into());
     }
     // An elected heir does not restart, so its queues must agree before the election.
     let heir = Some(heir).filter(|_| facts.document.placement().is_elected(group));

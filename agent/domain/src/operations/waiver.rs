@@ -13,7 +13,7 @@ use crate::{
 /// broker could be a second master, or a slave that acknowledges messages that it does not have.
 pub fn lost_by_start(role: Role, cause: &Cause) -> Option<Text> {
     match cause.id.as_str() {
-        "master-behind" | "store-older" | "waits-for-slave" if role == Role::Member => {
+        "master-behind" | "store-older" | "waits-for-members" | "waits-for-slave" if role == Role::Member => {
             Some(text!("the messages that only the other members have", "只有其他成员才有的消息"))
         }
         _ if role != Role::Master => None,

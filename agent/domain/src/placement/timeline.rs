@@ -177,14 +177,20 @@ impl Placement {
     /// several. A group with controllers has elected another master already.
     ///
     /// # Errors
-    /// A group has its messages on that host alone, or is one of DLedger.
+    /// A group has its messages on that host alone.
     pub fn replace(&self, lost: &HostName, by: &HostName, heirs: &Heirs) -> Result<Self, NoPromotion> {
         let mut next = self.clone();
         for seat in self.brokers_on(lost) {
             if seat.elected && !self.has_controllers(&seat.group) {
-                return Err(NoPromotion::Elected(seat.group.clone()));
-            }
-            if seat.role() == Role::Master {
+                // Its number would let the old host vote for the new one. On the same host, nobody needs a restart.
+                let id = self.members(&seat.group).map(|it| it.broker_id + 1).max().unwrap_or_default();
+                let members = next.brokers.iter_mut().filter(|it| it.group == seat.group && lost != by);
+                let mut members: Vec<&mut BrokerSeat> = members.collect();
+                let mut seats: Vec<BrokerSeat> = members.iter().map(|it| (**it).clone()).collect();
+                seats.iter_mut().filter(|it| it.host == *lost).for_each(|it| it.broker_id = id);
+                seats.sort_by_key(|it| it.broker_id);
+                members.iter_mut().zip(seats).for_each(|(place, seat)| **place = seat);
+            } else if seat.role() == Role::Master {
                 next = next.promote(&seat.group, heirs.get(&seat.group), true)?;
             } else if let Some(timeline) =
                 next.timelines.get_mut(&seat.group).filter(|it| !seat.elected && it.may_have_more(lost))
@@ -288,5 +294,15 @@ mod tests {
         assert_eq!(refused("broker-x", "vm2"), "there is no broker group \"broker-x\"");
         let elected = place(&cluster("dledger", &["vm1", "vm2", "vm3"]), None).unwrap();
         assert_eq!(elected.promote(&name("broker-a"), None, false), Err(NoPromotion::Elected(name("broker-a"))));
+    }
+
+    #[test]
+    fn a_member_of_dledger_keeps_its_number_only_on_the_same_host() {
+        let before = place(&cluster("dledger", &["vm1", "vm2", "vm3"]), None).unwrap();
+        assert_eq!(before.replace(&name("vm2"), &name("vm2"), &Heirs::new()).unwrap(), before);
+        let after = before.replace(&name("vm2"), &name("vm4"), &Heirs::new()).unwrap();
+        let members = Vec::from_iter(after.brokers.iter().map(|it| (it.broker_id, it.host.as_str())));
+        assert_eq!(members, [(0, "vm1"), (2, "vm3"), (3, "vm4")]);
+        assert_eq!(place(&cluster("dledger", &["vm1", "vm4", "vm3"]), Some(&after)).unwrap().brokers, after.brokers);
     }
 }

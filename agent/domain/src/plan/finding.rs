@@ -120,6 +120,9 @@ findings! {
         "put the brokers' plain_acl.yml there on this host, or correct the path in cluster.toml"
         => "acl.accounts_from 不能用：{why}",
         "把 broker 的 plain_acl.yml 放到这台主机的那个位置，或改正 cluster.toml 中的路径";
+    OLDER_ACCOUNTS: "acl-key",
+        "the broker keeps its earlier accounts: {why}", "correct the file that acl.accounts_from names"
+        => "broker 仍使用之前的账号：{why}", "改正 acl.accounts_from 所指的文件";
     WAITS_FOR_MASTER: "waits-for-master",
         "it waits for a master: {why}", ""
         => "它在等主节点：{why}", "";

@@ -2,9 +2,11 @@
 //! placements. Out: one line each. Nothing is refused here.
 
 use crate::{
+    desired::tls_addresses,
     language::Text,
     placement::Placement,
     rocketmq::{
+        acl::{Acl, Generation},
         catalogue::{self, File, Standing, quirks},
         releases,
     },
@@ -31,6 +33,13 @@ pub fn between(before: (&Topology, &Placement), after: (&Topology, &Placement)) 
         )
     }));
     lines.extend(left_behind(before.1, after.1));
+    let names = old.acl.as_ref().zip(new.acl.as_ref()).filter(|(old, new)| old.access_key != new.access_key);
+    lines.extend(names.filter(|(old, _)| old.generation == Generation::Two).map(|(Acl { access_key, .. }, _)| {
+        text!(
+            "{access_key} stays an administrator on every broker: delete that user with `mqadmin deleteUser` after the roll-out",
+            "{access_key} 仍然是每个 broker 上的管理员：滚动完成后用 `mqadmin deleteUser` 删除这个用户"
+        )
+    }));
     let had = before.1.parts();
     for seat in &after.1.brokers {
         if !had.members(&seat.group).iter().any(|other| other.host == seat.host) {
@@ -54,6 +63,21 @@ pub fn between(before: (&Topology, &Placement), after: (&Topology, &Placement)) 
         }
     }
     lines
+}
+
+/// A change after which a client needs something that it may not have.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum Lock {
+    Key,
+    Tls,
+}
+
+/// Returns what clients newly need after a change.
+pub fn locks(before: (&Topology, &Placement), after: (&Topology, &Placement)) -> Vec<Lock> {
+    let key = before.0.acl.is_none() && after.0.acl.is_some();
+    let (was, is) = (tls_addresses(before.0, before.1), tls_addresses(after.0, after.1));
+    let tls = is.difference(&was).any(|address| before.0.hosts.iter().any(|host| host.address == address.ip()));
+    [key.then_some(Lock::Key), tls.then_some(Lock::Tls)].into_iter().flatten().collect()
 }
 
 /// Names each group that would disappear, or would begin again on hosts that have none of its messages.

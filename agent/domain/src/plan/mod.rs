@@ -141,6 +141,10 @@ fn plan_files(desired: &Desired, observed: &Observed, plan: &mut Plan) {
                     if matches!(state, FileState::NoKey(_)) { finding::ACL_KEY } else { finding::NO_ACCOUNTS };
                 plan.block(instance.map(|it| &it.launch.instance), finding.with(&[("why", why)]));
             }
+            Some(Fact::Known(FileState::OlderAccounts(why))) => {
+                let instance = desired.instances.iter().find(|it| holds(it, &file.path));
+                plan.block(instance.map(|it| &it.launch.instance), finding::OLDER_ACCOUNTS.with(&[("why", why)]));
+            }
             Some(Fact::Known(FileState::Differs)) => plan.steps.push(Step::WriteFile { path: file.path.clone() }),
             Some(Fact::Unknown(why)) => {
                 let values: [(&str, &dyn Display); 2] = [("path", &file.path.display()), ("why", why)];

@@ -8,6 +8,7 @@ pub mod javas;
 pub mod online;
 pub mod properties;
 pub mod releases;
+pub mod store;
 pub mod timers;
 pub mod tls;
 pub mod topics;

@@ -1,6 +1,6 @@
 //! Decides which instance goes first, and what blocks the turn of one instance. Anything unknown blocks it.
 
-use super::{Facts, finding};
+use super::{Facts, cures::Candidate, finding};
 use crate::{
     cluster_file::choices::Restart,
     health::{
@@ -88,7 +88,6 @@ pub fn in_turn(placement: &Placement, needs_every_slave: bool) -> Vec<InstanceRe
 pub fn obstacle(verb: Verb, facts: &Facts<'_>, at: usize, phase: Phase) -> Option<Cause> {
     let (order, own, hosts) = (facts.order, facts.own, facts.hosts);
     let me = order.get(at)?;
-    let leads = instance_of(own, me).is_some_and(|mine| leads(me, mine));
     if verb == Verb::Renew && facts.restart == Restart::Manual {
         return Some(finding::MANUAL.with(&[("instance", &me.instance), ("host", &me.host)]));
     }
@@ -118,15 +117,28 @@ pub fn obstacle(verb: Verb, facts: &Facts<'_>, at: usize, phase: Phase) -> Optio
     if in_flight.is_some() || is_lost {
         return in_flight;
     }
-    for (seat, instance, index) in others {
+    let Some(mine) = instance_of(own, me) else { return Some(finding::INSTANCE_UNKNOWN.with_known(&me.values())) };
+    unready(&Candidate { verb, report: mine, facts }, (me, at, phase), &others)
+}
+
+/// Returns the instance that a turn waits for: one that is not ready, or one that comes first.
+fn unready(
+    candidate: &Candidate<'_>,
+    (me, at, phase): (&InstanceRef, usize, Phase),
+    others: &[(&InstanceRef, &InstanceReport, usize)],
+) -> Option<Cause> {
+    let (verb, mine) = (candidate.verb, candidate.report);
+    let (leads, is_awaited) = (leads(me, mine), candidate.is_awaited(others.iter().map(|it| it.1)));
+    for &(seat, instance, index) in others {
         // No message passes through a dashboard or an exporter.
         let may_lag = seat.role.is_jar() || verb == Verb::Renew && is_new_peer(me, seat, instance);
-        if !instance.is_ready() && !may_lag {
+        if !instance.is_ready() && !may_lag && !candidate.excuses(seat, instance) {
             let [role, of, on] = seat.values();
             let values = [role, of, on, ("state", Some(&instance.state as _))];
             return Some(finding::NOT_READY.telling(instance.reasons.first(), &values));
         }
-        if let Some(unseen) = instance.warnings.iter().find(|it| health::finding::NAMESRV_UNREACHABLE.is(it)) {
+        let is_unseen = |it: &&Cause| health::finding::NAMESRV_UNREACHABLE.is(it) && !candidate.is_about_it(it);
+        if let Some(unseen) = instance.warnings.iter().find(is_unseen) {
             return Some(finding::NAMESRV_UNSEEN.telling(Some(unseen), &seat.values()));
         }
         // Present leaders come after all others of their kind.
@@ -135,18 +147,32 @@ pub fn obstacle(verb: Verb, facts: &Facts<'_>, at: usize, phase: Phase) -> Optio
             false => index < at,
         };
         // A master that is drained already goes on, if its own slave has restarted.
-        let counts = phase != Phase::Draining || seat.instance == me.instance;
+        let counts =
+            if is_awaited { seat.role != me.role } else { phase != Phase::Draining || seat.instance == me.instance };
         if verb == Verb::Renew && is_before && counts && instance.restart_pending {
             return Some(finding::NOT_ITS_TURN.with_known(&seat.values()));
         }
     }
-    let mine = instance_of(own, me)?;
-    if !mine.is_ready() && !me.role.is_jar() {
+    if !mine.is_ready() && !me.role.is_jar() && !candidate.excuses(me, mine) {
         let [host, instance] = by_hand(verb, me);
         let values = [("state", Some(&mine.state as _)), host, instance];
         return Some(finding::NOT_READY_ITSELF.telling(mine.reasons.first(), &values));
     }
     None
+}
+
+/// Returns whether the instance in flight may restart once more, because it has not become ready and the cluster file has
+/// changed since. Those that stand in for it must still answer.
+pub(super) fn may_start_over(facts: &Facts<'_>, at: usize) -> bool {
+    let Some(me) = facts.order.get(at) else { return false };
+    let report =
+        |seat: &InstanceRef| instance_of(facts.hosts.iter().find(|it| it.host == seat.host)?.report.as_ref()?, seat);
+    let is_ordered = facts.restart == Restart::Auto || facts.wish.is_some_and(|wish| wish.instance == me.instance);
+    let mut peers = facts.order.iter().filter(|seat| seat.instance == me.instance && *seat != me);
+    is_ordered
+        && facts.paused.is_none()
+        && facts.hosts.iter().all(|view| host_obstacle(facts.own, view).is_none())
+        && peers.all(|seat| report(seat).is_some_and(|it| it.answers))
 }
 
 /// Returns whether a controller may wait for this one: it finds no leader until the others have restarted with its name

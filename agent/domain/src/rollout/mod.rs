@@ -5,6 +5,7 @@
 //! agents announce at the same moment, at least one sees the other's announcement, and the later one in the order
 //! withdraws. No two turns are therefore ever in flight, however stale the first reports were.
 
+mod cures;
 mod drain;
 pub mod finding;
 mod gate;

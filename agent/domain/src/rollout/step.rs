@@ -3,16 +3,18 @@
 
 use super::{
     InstanceRef,
+    cures::is_back,
     drain::{drain, hand_over, restore},
     finding,
-    gate::{is_lost, obstacle},
+    gate::{is_lost, may_start_over, obstacle},
     lend::{self, LONGEST_LOAN},
     record::{Act, Facts, Next, Record, StepResult, instance},
 };
 use crate::{
     health::{
+        fence::Fence,
         quiescence::Puts,
-        report::State,
+        report::{InstanceReport, State},
         turn::{Phase, Turn, Verb},
     },
     vocabulary::{Cause, InstanceName, Role},
@@ -21,6 +23,9 @@ use std::{collections::BTreeMap, time::Duration};
 
 /// An order to stop that was not carried out within this time is based on stale reports.
 const LONGEST_ORDER: Duration = Duration::from_secs(20);
+/// The time that a new process gets before it is restarted for a later change: one that answers, and one that does not.
+const UNREADY: Duration = Duration::from_secs(60);
+const SILENT: Duration = Duration::from_secs(600);
 
 /// Returns the record with which a restarted agent continues. The agent does not know how long it was away.
 pub fn resumed(record: Record) -> Option<Record> {
@@ -174,13 +179,24 @@ fn go_on(record: Record, facts: &Facts<'_>) -> Next {
         }
         Phase::Stopping => (Some(record), Act::Nothing, None),
         Phase::Starting if is_same_process => (Some(record.to(Phase::Restoring, facts.now)), Act::Nothing, None),
-        Phase::Starting if seen.is_ready() => restore(record, seen),
-        Phase::Starting => {
-            let waits = finding::NOT_READY_AGAIN.telling(seen.reasons.first(), &[("state", Some(&seen.state))]);
-            (Some(record), Act::Nothing, Some(waits))
-        }
+        Phase::Starting if is_back(seen) => restore(record, seen),
+        Phase::Starting => await_readiness(record, seen, facts),
         Phase::Restoring => restore(record, seen),
     }
+}
+
+/// Waits for the new process. If its configuration was taken back, only another restart can make it ready.
+fn await_readiness(record: Record, seen: &InstanceReport, facts: &Facts<'_>) -> Next {
+    let patience = if seen.answers { UNREADY } else { SILENT };
+    let is_stuck =
+        seen.restart_pending && seen.recovered_percent.is_none() && facts.now.since(record.since) >= patience;
+    let takes_sends = seen.role == Role::Master && !seen.fences.contains(&Fence::Restart) && !facts.own.mode.is_raft();
+    let may = facts.seat(&record.instance).is_some_and(|at| may_start_over(facts, at));
+    if let Some(pid) = seen.pid.filter(|_| is_stuck && may && !takes_sends) {
+        return (Some(Record { pid, ..record.to(Phase::Stopping, facts.now) }), Act::Nothing, None);
+    }
+    let waits = finding::NOT_READY_AGAIN.telling(seen.reasons.first(), &[("state", Some(&seen.state))]);
+    (Some(record), Act::Nothing, Some(waits))
 }
 
 /// Returns whether another instance has announced a turn too, and has not withdrawn yet.

@@ -3,6 +3,7 @@
 
 mod by_hand;
 mod lent;
+mod rollback;
 pub(crate) mod world;
 
 use super::*;

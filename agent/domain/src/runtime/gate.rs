@@ -51,7 +51,8 @@ impl Gate {
             return None;
         }
         let answers_for = facts.now.saturating_sub(*self.answered_at.get_or_insert(facts.now));
-        let is_cut_off = self.cut_off.look(facts.now, facts.expected, facts.broker, facts.is_in_minority);
+        let is_cut_off =
+            self.cut_off.look(facts.now, facts.expected, facts.broker, facts.is_in_minority) || facts.is_unheard;
         let process = Process::of(facts.expected, facts.broker, answers_for, is_cut_off);
         let wanted = self.wanted.insert(fence::reasons(facts.instance, facts.fences, process));
         self.drained_at = wanted.contains(&Fence::HostDrain).then(|| self.drained_at.unwrap_or(facts.now));

@@ -53,6 +53,8 @@ pub struct Facts<'f> {
     pub hosts: &'f BTreeMap<HostName, Fact<HostReport>>,
     /// This host hears no majority of three or more config hosts.
     pub is_in_minority: bool,
+    /// It is an elected master without slaves, and most controllers are silent.
+    pub is_unheard: bool,
     /// How many members still acknowledge, if a slave has stopped to ([`crate::health::acks`]).
     pub acknowledging: Option<u32>,
 }

@@ -30,7 +30,16 @@ pub(super) fn plan(expected: &ExpectedBroker, sync: &SyncState, config: &Config)
     let is_whole = others.iter().all(|it| !it.is_drained && sync.in_sync.contains(&it.client_address.to_string()));
     // After a rollback, the process is of a newer release than the file.
     let is_needed = expected.needs_quorum() || is_fixed(config);
-    let (is_due, all) = (is_needed && *master == own && is_whole, others.len() as u32 + 1);
+    steps(is_needed && *master == own && is_whole, expected, config)
+}
+
+/// Plans for a master without slaves that cannot ask the controllers. With its quorum it may stay for its consumers.
+pub(super) fn plan_unheard(expected: &ExpectedBroker, config: &Config) -> Vec<Action> {
+    if expected.needs_quorum() { steps(true, expected, config) } else { Vec::new() }
+}
+
+fn steps(is_due: bool, expected: &ExpectedBroker, config: &Config) -> Vec<Action> {
+    let all = expected.others().len() as u32 + 1;
     // The broker ignores the number until it is fixed, so the number goes first.
     let number = (is_due && config.get(IN_SYNC_REPLICAS) != Some(&all.to_string())).then_some(Step::WaitFor(all));
     let switch = (is_due != is_fixed(config)).then_some(Action::FixQuorum(is_due));
@@ -83,6 +92,15 @@ mod tests {
         assert_eq!(planned_for(&expected, true, Some(1), &[1, 2, 3]), []);
         assert_eq!(planned_for(&expected, true, Some(1), &[1, 2]), [Action::FixQuorum(false)]);
         assert_eq!(planned_for(&expected, false, Some(1), &[1, 2, 3]), []);
+    }
+
+    #[test]
+    fn a_master_that_hears_no_controller_gets_its_quorum_back() {
+        let expected = instance("controller").broker.unwrap();
+        assert_eq!(
+            plan_unheard(&expected, &expected.config),
+            [Action::Replicate(Step::WaitFor(3)), Action::FixQuorum(true)]
+        );
     }
 
     #[test]

@@ -66,6 +66,9 @@ impl Replication {
 
     pub fn plan(&self, facts: &Facts<'_>, config: &Config) -> Vec<Action> {
         if facts.expected.elections.is_some() {
+            if facts.is_unheard {
+                return quorum::plan_unheard(facts.expected, config);
+            }
             // An elected master can be alone without its agent, so its flush mode stays.
             let sync = facts.broker.members.as_ref().and_then(MemberFacts::state);
             return sync.map(|sync| quorum::plan(facts.expected, sync, config)).unwrap_or_default();

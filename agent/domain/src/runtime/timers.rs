@@ -11,8 +11,8 @@ use std::time::Duration;
 /// A slave takes its master's position every 3 s.
 const STUCK: Duration = Duration::from_secs(30);
 
-/// An acting slave cannot store what falls due. It stays at that timer, and its returning master goes on from there. The
-/// slave would then try for ever, so it loses the key until it follows its master again.
+/// An acting slave cannot store what falls due. It stays at that timer, which its returning master delivers. The slave
+/// would then try for ever, so it loses the key until it follows its master again.
 pub(super) fn plan(facts: &Facts<'_>, config: &Config) -> Option<Action> {
     let broker = facts.broker;
     let has_master = broker.registered.values().filter_map(Fact::known).any(|ids| ids.contains_key(&MASTER_ID));

@@ -19,6 +19,12 @@ pub(super) fn judge(file: &ClusterFile, problems: &mut Problems<'_>) {
     judge_names("topic", "name", names!(topics, name), problems);
     judge_names("consumer_group", "name", names!(consumer_groups, name), problems);
     judge_names("user", "name", names!(users, name), problems);
+    for (index, name) in file.users.iter().enumerate().filter_map(|(index, it)| Some((index, it.name.as_ref()?))) {
+        judge_text(name.value.as_str(), name.at, &format!("user[{index}].name"), problems);
+    }
+    if let Some(name) = file.acl.as_ref().and_then(|it| it.access_key.as_ref()) {
+        judge_text(name.value.as_str(), name.at, "acl.access_key", problems);
+    }
     file.source.iter().for_each(|it| judge_text(&it.value, it.at, "rocketmq.source", problems));
     file.base_dir.iter().for_each(|it| judge_log_folder(it, "cluster.base_dir", problems));
     for (index, host) in file.hosts.iter().enumerate() {
@@ -70,6 +76,18 @@ pub(super) fn judge_text(text: &str, at: usize, key: &str, problems: &mut Proble
 /// The JVM expands `%p` and `%t` in the names of its logs (java(1) of 8 to 25), and logback expands `${…}` and `%…` in
 /// those of RocketMQ's.
 fn judge_log_folder(folder: &At<String>, key: &str, problems: &mut Problems<'_>) {
+    // Two bytes of GBK can be one of these letters in UTF-8, so the file's encoding went unnoticed.
+    if let Some(letter) = folder.value.chars().find(|it| matches!(it, '\u{250}'..='\u{385}' | '\u{3cf}'..='\u{3ff}')) {
+        let what = text!("contains {letter}, which may be Chinese in GBK", "含有 {letter}，它可能是 GBK 编码的中文");
+        problems.warn(folder.at, "odd-character", key, what, text!("save the file as UTF-8", "请把文件另存为 UTF-8"));
+    }
+    if folder.value.contains('"') {
+        let what = text!(
+            "contains '\"', with which no JVM from Java 9 on starts",
+            "含有 '\"'，Java 9 及以后的 JVM 会因此启动不了"
+        );
+        problems.warn(folder.at, "odd-character", key, what, text!("use a folder without it", "请使用不含它的目录"));
+    }
     if let Some(sign) = ["%", "${"].into_iter().find(|sign| folder.value.contains(sign)) {
         let what = text!(
             "contains \"{sign}\", which Java expands in the names of its logs: a JVM may log elsewhere, or not start",

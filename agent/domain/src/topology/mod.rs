@@ -31,6 +31,7 @@ mod source;
 mod spellings;
 pub(crate) mod tls;
 mod topics;
+mod twins;
 mod voters;
 
 pub use crate::cluster_file::NAMESRV_PORT;

@@ -19,8 +19,27 @@ pub(super) fn judge(file: &ClusterFile, mode: Mode, version: Version, problems: 
         let fix = text!("upgrade to {FIRST_TO_RETRY} or newer", "升级到 {FIRST_TO_RETRY} 或更新的版本");
         problems.warn(named.at, ID, "rocketmq.version", drops_timers(), fix);
     }
+    if let Some(proxy) = file.proxy.as_ref().filter(|_| mode.has_slaves() && !super::acting::is_on(file)) {
+        let what = text!(
+            "gRPC PushConsumers that start while a master is away get no messages until it is back",
+            "在主节点离线期间启动的 gRPC PushConsumer 在它恢复之前收不到消息"
+        );
+        let fix =
+            text!("set acting = true in [broker]; it needs 5.5.0", "在 [broker] 中设置 acting = true；需要 5.5.0");
+        problems.warn(proxy.at, ID, "proxy", what, fix);
+    }
     for broker in file.brokers() {
         for layer in [&broker.jvm, &broker.master, &broker.slave] {
+            // DLedger's client is a `NettyClientConfig` with its defaults, and those of 4.x ignore `tls.enable`.
+            let enforcing = layer.java_options.iter().find(|it| it.value.0 == "-Dtls.server.mode=enforcing");
+            if let Some(option) = enforcing.filter(|_| mode.is_raft() && !version.is_5()) {
+                let what = text!(
+                    "the members of a group connect to each other without TLS on 4.x, so they would elect no master",
+                    "在 4.x 上，组的成员之间不用 TLS 连接，所以它们选不出主节点"
+                );
+                let fix = text!("remove it; clients can use TLS without it", "去掉它；没有它客户端也能使用 TLS");
+                problems.warn(option.at, ID, format!("{}.java_options", layer.path), what, fix);
+            }
             for (key, it) in &layer.config {
                 if let Some(what) = ended(key, &it.value, mode.has_slaves() || mode.is_elected()) {
                     let fix = text!("remove it, unless you accept that", "去掉它，除非你接受这一点");

@@ -78,6 +78,7 @@ fn read_topology(file: &ClusterFile, problems: &mut Problems<'_>) -> Option<Topo
     let jars = services::read_jars(file, version, problems);
     let ignored = settings::check_settings(file, version, problems);
     lookalikes::judge(file, problems);
+    super::twins::judge(file, problems);
     clients::judge(file, mode, problems);
     mode.zip(version).into_iter().for_each(|(mode, version)| effects::judge(file, mode, version, problems));
     mode.zip(version).into_iter().for_each(|(mode, version)| promises::judge(file, mode, version, problems));

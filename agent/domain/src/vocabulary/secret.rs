@@ -4,7 +4,17 @@
 /// Replaces a secret.
 const BLANK: &str = "…";
 /// A key whose name contains one of these, in any case, holds a secret.
-const NAMES: [&str; 7] = ["secret", "password", "passwd", "token", "accesskey", "credential", "privatekey"];
+const NAMES: [&str; 9] = [
+    "secret",
+    "password",
+    "passwd",
+    "token",
+    "accesskey",
+    "credential",
+    "privatekey",
+    "exporterheader",
+    "socksproxyconfig",
+];
 
 /// Returns whether a key's value must not appear in a log or an archive.
 pub fn is_secret(key: &str) -> bool {

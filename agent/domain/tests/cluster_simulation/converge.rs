@@ -166,6 +166,7 @@ impl World {
             has_forked: instance.launch.partners.iter().any(|host| store.branches.open_for(host).next().is_some()),
             hosts: &hosts,
             is_in_minority: asks && sync_policy::may_be_cut_off(&host.name, voters, &hosts),
+            is_unheard: false,
             acknowledging: acks.acknowledging,
         };
         if let Some(fencing) = gate.memory.observe(&facts) {

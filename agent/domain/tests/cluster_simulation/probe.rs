@@ -99,6 +99,7 @@ impl World {
             missing_topics: BTreeSet::new(),
             unreached: Vec::new(),
             lost_address: None,
+            wiped_at: Vec::new(),
         })))
     }
 

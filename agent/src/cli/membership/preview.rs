@@ -108,6 +108,7 @@ impl Committed {
                 Ok(None)
             }
             Count::Numbering => succession.misnumbered().await,
+            Count::Users => succession.users().await,
             Count::Timers => succession.timers().await,
             Count::Skipped => succession.skipped().await,
         }

@@ -156,6 +156,7 @@ impl Host {
             missing_topics: BTreeSet::new(),
             unreached: Vec::new(),
             lost_address: None,
+            wiped_at: Vec::new(),
         }
     }
 

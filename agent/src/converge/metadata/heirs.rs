@@ -18,6 +18,7 @@ use rocketmq_agent_domain::{
     vocabulary::Role,
 };
 use std::{
+    collections::BTreeSet,
     sync::Arc,
     time::{Duration, Instant},
 };
@@ -33,8 +34,9 @@ const OUTDATED: Duration = Duration::from_secs(120);
 /// What a master had at the last reading.
 struct Estate {
     metadata: Metadata,
-    /// Only those that this member lacked then. One that a person deletes here later must not come back.
     users: Users,
+    /// The users that differed on this member then. What a person changes here later must stay.
+    differing: BTreeSet<String>,
     at: Instant,
 }
 
@@ -69,27 +71,33 @@ pub(in crate::converge) async fn run(mut jvm: Jvm) {
 
 impl Estate {
     async fn read(master: &Broker, own: &Broker, desired: &Desired) -> Result<Self, MastersError> {
-        let users = match desired.acl.as_ref().is_some_and(|acl| acl.generation == Generation::Two) {
-            true => Users::of(master).await?.missing_in(&Users::of(own).await?),
-            false => Users::default(),
-        };
-        Ok(Self { metadata: Metadata::of(master).await?, users, at: Instant::now() })
+        let (mut users, mut differing) = (Users::default(), BTreeSet::new());
+        if let Some(acl) = desired.acl.as_ref().filter(|acl| acl.generation == Generation::Two) {
+            users = Users::of(master).await?;
+            differing = users.differing(&Users::of(own).await?);
+            // A user of the cluster file can reach this member before its master.
+            let (declared, has) = (desired.declared.users.iter().map(|it| &it.name), users.table());
+            for name in declared.chain([&acl.access_key]).filter(|it| !has.contains_key(it.as_str())) {
+                differing.remove(name.as_str());
+            }
+        }
+        Ok(Self { metadata: Metadata::of(master).await?, users, differing, at: Instant::now() })
     }
 
     async fn give_to(&self, own: &Broker, expected: &ExpectedBroker) -> Result<(), MastersError> {
+        let users = &self.differing;
+        if !users.is_empty() {
+            self.users.impose(users, own).await?;
+        }
         let (group, mut missing) =
             (expected.group.as_str(), self.metadata.clone().missing_in(&Metadata::of(own).await?));
         missing.topics.retain(|name, _| is_of_users(name, &expected.cluster, [group].into_iter()));
         missing.create_on(own).await?;
-        let users: Vec<String> = self.users.table().into_keys().collect();
-        if !self.users.is_empty() {
-            self.users.copy_to(own).await?;
-        }
-        if !missing.is_empty() || !self.users.is_empty() {
+        if !missing.is_empty() || !users.is_empty() {
             let (topics, groups) = (missing.topics.len(), missing.groups.len());
             warn!(
                 group,
-                "{group}: created {topics} topics, {groups} consumer groups and the users {users:?}, as on its former master"
+                "{group}: created {topics} topics and {groups} consumer groups, and set the users {users:?}, as on its former master"
             );
         }
         Ok(())

@@ -8,12 +8,13 @@ use rocketmq_agent_domain::{
         acl::{Acl, PLAIN_ACL},
         properties::FIRST_LINE,
     },
-    vocabulary::Saved,
+    vocabulary::{Lookalike, Saved},
 };
 use std::{
     collections::BTreeMap,
     path::{Path, PathBuf},
 };
+use yaml_rust2::{Event, parser::Parser};
 
 /// From 4.9.3 on, a broker also reads the YAML files in and below this folder of `conf` (`PlainPermissionManager`).
 pub const MORE: &str = "acl";
@@ -29,6 +30,9 @@ pub enum AccountsError {
     /// The file may be RocketMQ's sample, whose keys are public.
     #[error("{}", text!("no file of ACL 1.0 at {} has the account {name}", "{} 中没有含账号 {name} 的 ACL 1.0 文件", path.display()))]
     Others { path: PathBuf, name: String },
+    /// A broker would keep its old accounts, and fail at its next start. The parser's words quote nothing of the file.
+    #[error("{}", text!("line {line} of {name} is not valid YAML ({why})", "{name} 的第 {line} 行不是有效的 YAML（{why}）"))]
+    Broken { name: String, line: usize, why: Text },
 }
 
 impl AccountsError {
@@ -73,6 +77,27 @@ pub fn copies(acl: &Acl, home: &Path) -> Result<BTreeMap<PathBuf, String>, Accou
     // The broker reads the files in its own folder where they are.
     all.extend(more.into_iter().filter(|_| from != conf).map(|(name, text)| (conf.join(MORE).join(name), text)));
     Ok(all)
+}
+
+/// Checks the text that a broker is to get under this path.
+///
+/// # Errors
+/// It is not YAML.
+pub fn check(path: &Path, text: &str) -> Result<(), AccountsError> {
+    let mut parser = Parser::new_from_str(text);
+    let error = loop {
+        match parser.next_token() {
+            Ok((Event::StreamEnd, _)) => return Ok(()),
+            Ok(_) => {}
+            Err(error) => break error,
+        }
+    };
+    // The parser notices a line without a colon only in the next one.
+    let at = error.marker().line();
+    let near = text.lines().zip(1..).skip(at.saturating_sub(2)).take(2);
+    let mut odd = near.filter_map(|(line, number)| Some((number, Lookalike::find(line.split('#').next()?)?)));
+    let (line, why) = odd.next().map_or_else(|| (at, error.info().into()), |(line, found)| (line, found.name()));
+    Err(AccountsError::Broken { name: path.file_name().unwrap_or_default().display().to_string(), line, why })
 }
 
 fn is_yaml(path: &Path) -> bool {
@@ -142,6 +167,19 @@ mod tests {
         assert!(copies(&acl, dir.path()).is_err());
         write(own.with_extension("yml.before-rocketmq-agent"), THEIRS);
         assert_eq!(copies(&acl, dir.path()).unwrap()[&own], THEIRS);
+    }
+
+    #[test]
+    fn a_file_that_is_no_yaml_is_named_with_its_line_and_without_its_keys() {
+        let path = Path::new("conf/plain_acl.yml");
+        assert!(check(path, THEIRS).is_ok() && check(path, "a: 1\na: 2\n").is_ok(), "RocketMQ takes a key twice");
+        let said =
+            check(path, &format!("{THEIRS}    admin：false\n    defaultTopicPerm: DENY\n")).unwrap_err().to_string();
+        assert!(
+            said.starts_with("line 6 of plain_acl.yml") && said.contains("U+FF1A") && !said.contains("0123"),
+            "{said}"
+        );
+        assert!(check(path, &format!("{THEIRS}   admin: [true\n")).is_err());
     }
 
     #[test]

@@ -4,7 +4,8 @@
 //! call has a deadline that includes connecting. This module does not interpret the bodies.
 //!
 //! [`Client::speak_tls_to`] sets which addresses are expected to use TLS. A server may still run with its old settings:
-//! if it closes a connection without an answer, the next connection uses the other mode. No request is sent twice.
+//! if it closes a connection without an answer, the next connection uses the other mode.
+//! A request is sent again only if its credential was refused: [`Client::fall_back_on`].
 
 use std::{
     collections::{BTreeMap, BTreeSet, HashMap},
@@ -19,6 +20,7 @@ use super::{
     ResponseCode,
     connection::{CallError, Connection},
     kept::Kept,
+    signers::{Keyring, Signers},
     throttle::Throttle,
 };
 use bytes::Bytes;
@@ -63,7 +65,7 @@ impl Request {
 pub struct Client {
     slots: Arc<Mutex<HashMap<String, Slot>>>,
     connect_timeout: Duration,
-    signer: Arc<Mutex<Option<Credential>>>,
+    signers: Arc<Mutex<Signers>>,
     over_tls: Arc<Mutex<BTreeSet<SocketAddr>>>,
     codec: FrameCodec,
 }
@@ -76,7 +78,7 @@ impl Client {
     /// call's own timeout.
     pub fn new(connect_timeout: Duration) -> Self {
         let codec = FrameCodec::with_limit(LARGEST_FRAME_LIMIT);
-        Self { slots: Arc::default(), connect_timeout, signer: Arc::default(), over_tls: Arc::default(), codec }
+        Self { slots: Arc::default(), connect_timeout, signers: Arc::default(), over_tls: Arc::default(), codec }
     }
 
     /// Uses TLS on new connections to these addresses, and plain text on all others. This applies to clones too.
@@ -86,12 +88,26 @@ impl Client {
 
     /// Signs all further requests with this credential, or none. This applies to clones too.
     pub fn sign_as(&self, credential: Option<Credential>) {
-        *self.signer.lock().unwrap_or_else(PoisonError::into_inner) = credential;
+        self.signers().set(credential);
+    }
+
+    /// Tries former credentials where the present one is refused. This applies to clones too.
+    pub fn fall_back_on(&self, keyring: Keyring) {
+        self.signers().keyring = Some(keyring);
+    }
+
+    /// Returns the refusal of a peer that accepts the present user only with a former key.
+    pub fn wrong_key(&self, address: &str) -> Option<String> {
+        self.signers().wrong_key(address)
+    }
+
+    fn signers(&self) -> std::sync::MutexGuard<'_, Signers> {
+        self.signers.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
     /// Returns the credential that requests are signed with.
     pub fn signer(&self) -> Option<Credential> {
-        self.signer.lock().unwrap_or_else(PoisonError::into_inner).clone()
+        self.signers().present()
     }
 
     /// Sends the request to `address` (`host:port`) and returns the answer if its code is SUCCESS.
@@ -123,7 +139,32 @@ impl Client {
         request: Request,
         timeout: Duration,
     ) -> Result<RemotingCommand, RemotingError> {
-        let deadline = Instant::now() + timeout;
+        let (limit, first) = ((Instant::now() + timeout, timeout), self.signers().first(address));
+        let answer = self.call_as(first.as_ref(), address, request.clone(), limit).await?;
+        let refusal = |answer: &RemotingCommand| {
+            let is_failure = ResponseCode(answer.code) != ResponseCode::SUCCESS;
+            is_failure.then(|| refused(address, request.code, answer.clone()))?.unauthorized().map(str::to_owned)
+        };
+        let Some(said) = refusal(&answer) else { return Ok(answer) };
+        let keyring = self.signers().keyring.clone();
+        let former = keyring.into_iter().flat_map(|keyring| keyring()).map(Some);
+        for other in Vec::from_iter([self.signer()].into_iter().chain(former).filter(|it| *it != first)) {
+            let again = self.call_as(other.as_ref(), address, request.clone(), limit).await?;
+            if refusal(&again).is_none() {
+                self.signers().learn(address, other, said);
+                return Ok(again);
+            }
+        }
+        Ok(answer)
+    }
+
+    async fn call_as(
+        &self,
+        signer: Option<&Credential>,
+        address: &str,
+        request: Request,
+        (deadline, timeout): (Instant, Duration),
+    ) -> Result<RemotingCommand, RemotingError> {
         let code = request.code;
         let slot = self.slot(address);
         let (connection, throttle) = timeout_at(deadline, self.connection(address, &slot))
@@ -131,7 +172,7 @@ impl Client {
             .unwrap_or_else(|_| Err(io::ErrorKind::TimedOut.into()))
             .map_err(|source| RemotingError::Connect { address: address.to_owned(), source })?;
         let mut fields = request.fields;
-        if let Some(credential) = self.signer() {
+        if let Some(credential) = signer {
             credential.sign(&mut fields, &request.body);
         }
         let command = RemotingCommand {
@@ -192,6 +233,8 @@ impl Client {
             return Ok((open.clone(), kept.throttle.clone()));
         }
         kept.connection = None;
+        // Another process may listen there now.
+        self.signers().forget(address);
         let expected = self.expects_tls(address);
         let over_tls = expected != kept.take_turn();
         let open = async {
@@ -225,167 +268,4 @@ fn call_error(address: &str, request: RequestCode, error: CallError) -> Remoting
 }
 
 #[cfg(test)]
-#[allow(clippy::unwrap_used, clippy::panic)]
-mod tests {
-    use super::*;
-    use crate::rocketmq::remoting::scripted_peer::{HANDSHAKE, ScriptedPeer, TlsMode, answer_to};
-    use std::sync::atomic::{AtomicUsize, Ordering};
-    use tokio::net::TcpListener;
-
-    const LONG: Duration = Duration::from_secs(20);
-    const SHORT: Duration = Duration::from_millis(50);
-
-    fn request() -> Request {
-        Request::new(RequestCode::GetBrokerConfig)
-    }
-
-    /// Starts a peer that answers with the connection's number, unless the request orders silence or a hang-up.
-    async fn counting_peer() -> ScriptedPeer {
-        peer_in(&Arc::new(Mutex::new(TlsMode::Disabled))).await
-    }
-
-    /// Starts the same peer in a TLS mode that may change.
-    async fn peer_in(mode: &Arc<Mutex<TlsMode>>) -> ScriptedPeer {
-        let connections = Arc::new(AtomicUsize::new(0));
-        ScriptedPeer::taking(mode, move |mut peer| {
-            let number = connections.fetch_add(1, Ordering::SeqCst) + 1;
-            async move {
-                while let Some(request) = peer.request().await {
-                    match request.ext_fields.get("do").map(String::as_str) {
-                        Some("silence") => {}
-                        Some("close") => return,
-                        _ => {
-                            let mut answer = answer_to(&request);
-                            answer.ext_fields.insert("n".into(), number.to_string());
-                            peer.send(&answer).await;
-                        }
-                    }
-                }
-            }
-        })
-        .await
-    }
-
-    async fn connection_number(client: &Client, peer: &ScriptedPeer) -> String {
-        let answer = client.call(&peer.address, request(), LONG).await.unwrap();
-        answer.ext_fields["n"].clone()
-    }
-
-    #[tokio::test]
-    async fn calls_at_once_and_calls_later_share_one_connection() {
-        let (client, peer) = (Client::new(LONG), counting_peer().await);
-        let (one, two) = tokio::join!(connection_number(&client, &peer), connection_number(&client, &peer));
-        let three = connection_number(&client.clone(), &peer).await;
-        assert_eq!([one, two, three], ["1", "1", "1"]);
-    }
-
-    #[tokio::test]
-    async fn a_peer_that_hangs_up_is_connected_to_again() {
-        let (client, peer) = (Client::new(LONG), counting_peer().await);
-        connection_number(&client, &peer).await;
-        let close = request().field("do", "close");
-        let result = client.call(&peer.address, close, LONG).await;
-        assert!(matches!(result, Err(RemotingError::Closed { .. })), "{result:?}");
-        assert_eq!(connection_number(&client, &peer).await, "2");
-    }
-
-    #[tokio::test]
-    async fn tls_is_spoken_where_it_is_said_to_be_and_its_connection_is_kept() {
-        let [tls, plain] = [TlsMode::Enforcing, TlsMode::Disabled].map(|mode| Arc::new(Mutex::new(mode)));
-        let (client, tls, plain) = (Client::new(LONG), peer_in(&tls).await, peer_in(&plain).await);
-        client.clone().speak_tls_to([tls.address.parse().unwrap()].into());
-        for peer in [&tls, &plain, &tls, &plain] {
-            assert_eq!(connection_number(&client, peer).await, "1");
-        }
-    }
-
-    #[tokio::test]
-    async fn a_server_that_runs_otherwise_than_it_is_to_is_asked_the_other_way_until_it_does() {
-        for (runs, is_to) in [(TlsMode::Enforcing, TlsMode::Disabled), (TlsMode::Disabled, TlsMode::Enforcing)] {
-            let mode = Arc::new(Mutex::new(runs));
-            let (client, peer) = (Client::new(LONG), peer_in(&mode).await);
-            if is_to == TlsMode::Enforcing {
-                client.speak_tls_to([peer.address.parse().unwrap()].into());
-            }
-            client.call(&peer.address, request(), LONG).await.unwrap_err();
-            assert_eq!(connection_number(&client, &peer).await, "1");
-            *mode.lock().unwrap() = is_to;
-            client.call(&peer.address, request().field("do", "close"), LONG).await.unwrap_err();
-            assert_eq!(connection_number(&client, &peer).await, "2");
-        }
-    }
-
-    #[tokio::test]
-    async fn who_takes_neither_tls_nor_plain_text_is_mostly_asked_as_expected() {
-        let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
-        let (client, address) = (Client::new(LONG), listener.local_addr().unwrap().to_string());
-        let mut spoken = Vec::new();
-        for _ in 0..4 {
-            let shut_out = async {
-                let (stream, mut first) = (listener.accept().await.unwrap().0, [0]);
-                stream.peek(&mut first).await.unwrap();
-                first == [HANDSHAKE]
-            };
-            let (asked, is_tls) = tokio::join!(client.call(&address, request(), LONG), shut_out);
-            asked.unwrap_err();
-            spoken.push(is_tls);
-        }
-        assert_eq!(spoken, [false, true, false, false]);
-    }
-
-    #[tokio::test]
-    async fn a_silent_peer_times_out_and_gets_a_new_connection() {
-        let (client, peer) = (Client::new(LONG), counting_peer().await);
-        let silence = request().field("do", "silence");
-        let result = client.call(&peer.address, silence, SHORT).await;
-        assert!(matches!(result, Err(RemotingError::Timeout { .. })), "{result:?}");
-        assert_eq!(connection_number(&client, &peer).await, "2");
-    }
-
-    #[tokio::test]
-    async fn a_forgotten_address_is_connected_to_again() {
-        let (client, peer) = (Client::new(LONG), counting_peer().await);
-        connection_number(&client, &peer).await;
-        client.forget(&peer.address);
-        assert_eq!(connection_number(&client, &peer).await, "2");
-    }
-
-    #[tokio::test]
-    async fn a_port_without_a_listener_is_a_connect_error() {
-        let address = {
-            let listener = std::net::TcpListener::bind("127.0.0.1:0").unwrap();
-            listener.local_addr().unwrap().to_string()
-        };
-        let result = Client::new(LONG).call(&address, request(), LONG).await;
-        match result {
-            Err(RemotingError::Connect { source, .. }) => {
-                assert_eq!(source.kind(), io::ErrorKind::ConnectionRefused);
-            }
-            other => panic!("{other:?}"),
-        }
-    }
-
-    #[tokio::test]
-    async fn an_address_that_is_none_is_a_connect_error() {
-        let result = Client::new(LONG).call("10911", request(), LONG).await;
-        assert!(matches!(result, Err(RemotingError::Connect { .. })), "{result:?}");
-    }
-
-    #[tokio::test]
-    async fn a_code_that_is_not_success_is_a_refusal_with_its_remark() {
-        let peer = ScriptedPeer::answering(|request| {
-            let mut answer = answer_to(request);
-            answer.code = 16;
-            answer.remark = Some("no way".into());
-            Some(answer)
-        })
-        .await;
-        let result = Client::new(LONG).call(&peer.address, request(), LONG).await;
-        match result {
-            Err(RemotingError::Refused { code, remark, .. }) => {
-                assert_eq!((code, remark.as_str()), (ResponseCode::NO_PERMISSION, "no way"));
-            }
-            other => panic!("{other:?}"),
-        }
-    }
-}
+mod tests;

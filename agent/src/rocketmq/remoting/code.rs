@@ -64,6 +64,8 @@ pub enum RequestCode {
     UpdateNamesrvConfig = 318,
     /// Reads the effective configuration of a NameServer.
     GetNamesrvConfig = 319,
+    /// Lists the connections of all producers, from 4.9.4 on (broker).
+    GetAllProducerInfo = 328,
     /// Tells a slave the lowest brokerId of its group, from 5.0.0 on.
     NotifyMinBrokerIdChange = 905,
     /// Reads a broker's replication state, from 5.0.0 on.
@@ -86,6 +88,8 @@ pub enum RequestCode {
     AuthListUser = 3005,
     /// Grants rights to a user (broker with ACL 2.0).
     AuthCreateAcl = 3006,
+    /// Takes all rights from a user (broker with ACL 2.0).
+    AuthDeleteAcl = 3008,
     /// Reads the rights of all users (broker with ACL 2.0).
     AuthListAcl = 3010,
 }
@@ -127,6 +131,7 @@ impl RequestCode {
             Self::SendMessageV2 => "SEND_MESSAGE_V2",
             Self::UpdateNamesrvConfig => "UPDATE_NAMESRV_CONFIG",
             Self::GetNamesrvConfig => "GET_NAMESRV_CONFIG",
+            Self::GetAllProducerInfo => "GET_ALL_PRODUCER_INFO",
             Self::NotifyMinBrokerIdChange => "NOTIFY_MIN_BROKER_ID_CHANGE",
             Self::GetBrokerHaStatus => "GET_BROKER_HA_STATUS",
             Self::ControllerElectMaster => "CONTROLLER_ELECT_MASTER",
@@ -138,6 +143,7 @@ impl RequestCode {
             Self::AuthUpdateUser => "AUTH_UPDATE_USER",
             Self::AuthListUser => "AUTH_LIST_USER",
             Self::AuthCreateAcl => "AUTH_CREATE_ACL",
+            Self::AuthDeleteAcl => "AUTH_DELETE_ACL",
             Self::AuthListAcl => "AUTH_LIST_ACL",
         }
     }

@@ -7,8 +7,9 @@ use rocketmq_agent_domain::{
 };
 use serde::{
     Deserialize,
-    de::{DeserializeOwned, Error, IgnoredAny},
+    de::{DeserializeOwned, Error},
 };
+use std::collections::BTreeMap;
 
 const TABLE: &[u8] = b"\"offsetTable\"";
 /// The messages a second that the group has got in the last minute.
@@ -44,22 +45,45 @@ impl Broker {
         Ok(Reading { queues, is_active: is_active(&answer.body), connections: None })
     }
 
-    /// Returns the number of a consumer group's connections (code 203).
+    /// Returns the addresses of a consumer group's connections (code 203). A proxy answers this too.
     ///
     /// # Errors
     /// Those of [`super::Client::call`], and [`RemotingError::Malformed`].
-    pub async fn consumers(&self, group: &str) -> Result<u64, RemotingError> {
+    pub async fn consumers(&self, group: &str) -> Result<Vec<String>, RemotingError> {
         #[derive(Deserialize)]
         struct Connections {
             #[serde(default, rename = "connectionSet")]
-            all: Vec<IgnoredAny>,
+            all: Vec<Connection>,
         }
         let request = Request::new(RequestCode::GetConsumerConnectionList).field("consumerGroup", group);
         match self.endpoint.read::<Connections>(request).await {
-            Err(error) if error.response_code() == Some(ResponseCode::CONSUMER_NOT_ONLINE) => Ok(0),
-            answer => answer.map(|connections| connections.all.len() as u64),
+            Err(error) if error.response_code() == Some(ResponseCode::CONSUMER_NOT_ONLINE) => Ok(Vec::new()),
+            answer => Ok(answer?.all.into_iter().map(|it| it.address).collect()),
         }
     }
+
+    /// Returns the producer groups with the addresses of their connections (code 328, from 4.9.4 on).
+    ///
+    /// # Errors
+    /// See [`Broker::consumers`].
+    pub async fn producers(&self) -> Result<Vec<(String, String)>, RemotingError> {
+        #[derive(Deserialize)]
+        struct Producers {
+            #[serde(default)]
+            data: BTreeMap<String, Vec<Connection>>,
+        }
+        let all = self.endpoint.read::<Producers>(Request::new(RequestCode::GetAllProducerInfo)).await?.data;
+        Ok(all
+            .into_iter()
+            .flat_map(|(group, all)| all.into_iter().map(move |it| (group.clone(), it.address)))
+            .collect())
+    }
+}
+
+#[derive(Deserialize)]
+struct Connection {
+    #[serde(default, rename = "clientAddr", alias = "remoteIP")]
+    address: String,
 }
 
 /// Reads `ConsumeStats`. The keys of its table are objects, so the body is not JSON; each key and each value is.

@@ -25,6 +25,10 @@ impl Credential {
         Self { access_key: access_key.into(), secret_key: secret_key.into() }
     }
 
+    pub fn access_key(&self) -> &str {
+        &self.access_key
+    }
+
     /// Returns the secret key, for the configuration files that need it.
     pub fn secret_key(&self) -> &str {
         &self.secret_key

@@ -26,7 +26,8 @@
 //! | 11 | PULL_MESSAGE | broker | [`Broker::pull`] |
 //! | 3005, 3010 | AUTH_LIST_USER, AUTH_LIST_ACL (5.3) | broker | [`Broker::users`], [`Broker::rights`] |
 //! | 3001, 3002 | AUTH_CREATE_USER, AUTH_UPDATE_USER (5.3) | broker | [`Broker::create_user`], [`Broker::update_user`] |
-//! | 3006 | AUTH_CREATE_ACL (5.3) | broker | [`Broker::grant`] |
+//! | 3006, 3008 | AUTH_CREATE_ACL, AUTH_DELETE_ACL (5.3) | broker | [`Broker::grant`], [`Broker::revoke`] |
+//! | 328 | GET_ALL_PRODUCER_INFO (4.9.4) | broker | [`Broker::producers`] |
 //! | 1005 | CONTROLLER_GET_METADATA_INFO (5.x) | controller | [`Controller::metadata`] |
 //! | 1006 | CONTROLLER_GET_SYNC_STATE_DATA (5.x) | their leader | [`Controller::sync_states`] |
 //! | 1002 | CONTROLLER_ELECT_MASTER (5.x) | their leader | [`Controller::elect`] |
@@ -59,6 +60,7 @@ mod route;
 mod runtime_info;
 #[cfg(test)]
 pub(crate) mod scripted_peer;
+mod signers;
 mod stored_message;
 mod subscription_group;
 mod throttle;

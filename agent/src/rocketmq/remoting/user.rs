@@ -34,6 +34,11 @@ impl User {
         }
     }
 
+    #[must_use]
+    pub fn disabled(&self) -> Self {
+        Self { user_status: Some("disable".to_owned()), ..self.clone() }
+    }
+
     pub fn is_disabled(&self) -> bool {
         self.user_status.as_deref().is_some_and(|status| status.eq_ignore_ascii_case("disable"))
     }
@@ -161,6 +166,14 @@ impl Broker {
     /// There is no such user, or see [`super::Client::call`].
     pub async fn grant(&self, rights: &UserRights) -> Result<(), RemotingError> {
         self.put(RequestCode::AuthCreateAcl, "subject", &rights.subject, json!(rights).to_string()).await
+    }
+
+    /// Takes all rights from the user that has these (code 3008).
+    ///
+    /// # Errors
+    /// The user has none, or see [`super::Client::call`].
+    pub async fn revoke(&self, rights: &UserRights) -> Result<(), RemotingError> {
+        self.put(RequestCode::AuthDeleteAcl, "subject", &rights.subject, String::new()).await
     }
 
     async fn put(&self, code: RequestCode, field: &str, value: &str, body: String) -> Result<(), RemotingError> {

@@ -113,6 +113,14 @@ impl Issuer {
         Ok(Secrets::received(&self.ask(Method::POST, "secret").await?, &self.name)?)
     }
 
+    /// Fetches the administrator's key of `[acl]`. This uses the token too.
+    ///
+    /// # Errors
+    /// The issuer does not answer, has no key, or is older.
+    pub async fn acl_key(&self) -> Result<String, JoinError> {
+        self.ask(Method::POST, "acl-key").await
+    }
+
     /// Fetches the RocketMQ archive and puts it where the cluster file says. What has come of an earlier attempt is kept.
     ///
     /// # Errors

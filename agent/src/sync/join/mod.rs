@@ -7,6 +7,7 @@
 //! | `GET /release` | the RocketMQ archive that the file names, from a given byte on; no other file |
 //! | `GET /release/sha256` | its checksum |
 //! | `POST /secret` | the cluster's secret; from then on the token is used |
+//! | `POST /acl-key` | the administrator's key of `[acl]`, in the same way |
 //!
 //! Each request names the attempt that it belongs to (`?attempt=…`), so that a host whose answer was lost can ask again:
 //! `docs/decisions/0012-one-secret.md`.
@@ -103,6 +104,7 @@ pub(super) fn router(guest: Guest) -> Router {
         .route("/release", get(release))
         .route("/release/sha256", get(sha256))
         .route("/secret", post(secret))
+        .route("/acl-key", post(acl_key))
         .with_state(guest)
 }
 
@@ -195,17 +197,33 @@ async fn sha256(State(guest): State<Guest>, Query(Attempt { attempt }): Query<At
     release::sha256(release::archive(&guest.cluster().await?, guest.me())?).await
 }
 
+fn unavailable(why: Text) -> Refusal {
+    Refusal(StatusCode::SERVICE_UNAVAILABLE, why)
+}
+
+/// Notes on the disk who has used the token. Whatever happens to the answer, nobody else can use it.
+fn use_token(guest: &Guest, attempt: &str) -> Result<(), Refusal> {
+    let noted = guest.joins.used.note(&guest.invitation, attempt, guest.address);
+    let other = noted.map_err(|error| unavailable(with_innermost(&error)))?;
+    other.map_or(Ok(()), |other| Err(Refusal(StatusCode::FORBIDDEN, other.in_words())))
+}
+
 async fn secret(State(guest): State<Guest>, Query(Attempt { attempt }): Query<Attempt>) -> Result<String, Refusal> {
     guest.check(&attempt)?;
     guest.cluster().await?;
-    let unavailable = |why: Text| Refusal(StatusCode::SERVICE_UNAVAILABLE, why);
     let secrets =
         guest.handle.book.secrets().ok_or_else(|| unavailable(text!("this host has no secret", "这台主机没有密钥")))?;
-    // On the disk before the answer is: whatever happens to it, nobody else can use the token.
-    let noted = guest.joins.used.note(&guest.invitation, &attempt, guest.address);
-    match noted.map_err(|error| unavailable(with_innermost(&error)))? {
-        None => info!("{} joins the cluster from {}", guest.invitation.host, guest.address),
-        Some(other) => return Err(Refusal(StatusCode::FORBIDDEN, other.in_words())),
-    }
+    use_token(&guest, &attempt)?;
+    info!("{} joins the cluster from {}", guest.invitation.host, guest.address);
     Ok(secrets.lines())
+}
+
+async fn acl_key(State(guest): State<Guest>, Query(Attempt { attempt }): Query<Attempt>) -> Result<String, Refusal> {
+    guest.check(&attempt)?;
+    let wanted = guest.cluster().await?.topology.acl.clone();
+    let wanted = wanted.ok_or_else(|| unavailable(text!("the cluster file has no [acl]", "集群文件中没有 [acl]")))?;
+    let credential = crate::rocketmq::acl::credential(&wanted).map_err(|error| unavailable(Text::of(&error)))?;
+    use_token(&guest, &attempt)?;
+    info!("{} gets the key of [acl]", guest.invitation.host);
+    Ok(credential.secret_key().to_owned())
 }

@@ -17,7 +17,7 @@ mod token;
 
 pub use identity::{Identity, Stranger};
 pub use keys::{Keys, Made};
-pub use own::{Validity, certificate_and_key, is_of_another, validity};
+pub use own::{Validity, certificate_and_key, is_of_another, validity, validity_of};
 #[cfg(test)]
 pub(crate) use secret::test_secret;
 pub use secret::{FROM_ENVIRONMENT, Secrets, make};

@@ -74,13 +74,20 @@ pub(super) fn read(files: &Certificates, host: &HostName) -> Result<(Material, V
 /// # Errors
 /// The file has no certificate, or a damaged one.
 pub fn validity(path: &Path) -> Result<Validity, TrustError> {
-    let chain = certificates(path)?;
+    validity_of(&certificates(path)?).map_err(|error| unusable(path, error))
+}
+
+/// Returns the same for certificates that a server presents.
+///
+/// # Errors
+/// There is none, or a damaged one.
+pub fn validity_of(chain: &[CertificateDer<'static>]) -> Result<Validity, Error> {
     let mut roots = RootCertStore::empty();
     // Trusting the certificates themselves is enough: TLS checks the dates before the issuer.
-    for certificate in &chain {
-        roots.add(certificate.clone()).map_err(|error| unusable(path, error))?;
+    for certificate in chain {
+        roots.add(certificate.clone())?;
     }
-    verified(&chain, &roots.into()).and_then(|at| dates(&at)).map_err(|error| unusable(path, error))
+    verified(chain, &roots.into()).and_then(|at| dates(&at))
 }
 
 /// Whether the key in a file certainly belongs to another certificate.

@@ -16,6 +16,7 @@ mod resync;
 mod slave;
 #[cfg(test)]
 mod tests;
+mod voters;
 
 pub use grant::{Consumers, Grant, RewindOrder};
 pub use request::{Answer, BrokerView, Failure, Group, Note, Notes, Peer, Question, Removal, Repair, Request};
@@ -113,6 +114,9 @@ pub fn step(facts: &Facts<'_>, memory: &mut Memory) -> Step {
 
 impl Attempt<'_> {
     fn run(&mut self) -> Flow<Grant> {
+        if self.facts.instance.launch.is_voter() {
+            return self.ask_voters();
+        }
         let Some(partner) = self.facts.partners().first() else {
             return Ok(Grant::plain(self.facts.host, Grounds::Clean));
         };

@@ -42,6 +42,8 @@ pub enum Question {
     Notes,
     /// `Extent` of the member's own files.
     Log,
+    /// `Flag`: its log has a file.
+    HasMessages,
     /// `Flag`: a process runs on the store.
     IsOccupied,
     /// `Flag`: the attempt holds the lock that keeps anything else from starting on the store.

@@ -104,3 +104,39 @@ fn only_a_master_without_an_answer_begins_a_branch_and_moves_consumers_back() {
     let back = Consumers::GoBack(RewindOrder { fork: 2000, asks_slaves: false, is_unclean: false });
     assert_eq!([grant(None), grant(Some(2000))], [(1, back), (0, Consumers::Stay)]);
 }
+
+/// Returns whether an empty member of DLedger starts beside these others: the master's end first, `None` for silence.
+fn votes(attempts: &[[Option<u64>; 2]]) -> bool {
+    let instance = &crate::health::member::tests::instance("dledger");
+    let (host, placement) = (&"vm1".parse().unwrap(), &Placement::default());
+    let (policy, in_words) = (SyncPolicy::Available, (|_| String::new()) as fn(Timestamp) -> String);
+    let facts = Facts { host, instance, placement, policy, timeline: FIRST, has_channel: false, in_words };
+    let mut memory = Memory::default();
+    attempts.iter().any(|ends| {
+        loop {
+            let answer = match step(&facts, &mut memory) {
+                Step::Request(Request::Ask(Question::Broker(host))) => {
+                    let (role, end) =
+                        if host.as_str() == "vm2" { (Role::Master, ends[0]) } else { (Role::Slave, ends[1]) };
+                    Answer::Broker(BrokerView {
+                        log: end.map(|end| Extent { role, end, ..Extent::default() }),
+                        master: None,
+                    })
+                }
+                Step::Request(Request::Ask(Question::Report(_))) => Answer::Report(None),
+                Step::Request(_) => Answer::Flag(false),
+                last => return matches!(last, Step::Grant(_)),
+            };
+            memory.answer(Ok(answer));
+        }
+    })
+}
+
+#[test]
+fn an_empty_member_of_dledger_cannot_help_to_elect_one_that_lacks_messages() {
+    for ends in [[Some(900), Some(500)], [None, Some(500)], [Some(900), None], [None, None]] {
+        assert!(!votes(&[ends]), "{ends:?}");
+    }
+    assert!(votes(&[[Some(900), Some(500)], [Some(1200), Some(900)]]), "under load, a follower is always behind");
+    assert!(votes(&[[None, Some(0)]]), "a new group");
+}

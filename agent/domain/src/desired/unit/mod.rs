@@ -213,7 +213,7 @@ fn environment(launch: &Launch, options: &Options<'_>, text: &mut Lines) -> Resu
 
 /// Returns the command that waits for the start permit. Only its success lets the start go on.
 fn admission(launch: &Launch, options: &Options<'_>) -> Result<Option<String>, UnitError> {
-    let Some(agent) = options.agent.filter(|_| !launch.partners.is_empty()) else { return Ok(None) };
+    let Some(agent) = options.agent.filter(|_| launch.needs_permit()) else { return Ok(None) };
     let (script, agent) = (quoting::argument(IF_INSTALLED), quoting::argument(&path_text(agent)?));
     Ok(Some(format!("/bin/sh -c {script} {agent}{} await-permit {}", options.names.option(), launch.instance)))
 }

@@ -132,6 +132,10 @@ meanings! {
         "A slave that was not shut down cleanly waits until its master's host reports what the master has." => "没有正常关闭的从节点在等主节点的主机说明主节点有什么。",
         "The slave may have lost the end of its log, which its master has." => "它可能丢了日志的末尾，而主节点有。",
         "Start the agent on the master's host. After a minute without an answer from the agent or its broker, the slave starts." => "启动主节点主机上的 agent；agent 和它的 broker 一分钟都没有回答之后，从节点会启动。";
+    "waits-for-members":
+        "An empty member of DLedger waits until enough others have all messages of its group." => "DLedger 的一个空成员在等待足够多的其他成员拥有该组的全部消息。",
+        "It votes for any candidate, so it could help to elect one that lacks acknowledged messages." => "它会给任何候选者投票，所以可能帮助选出缺少已确认消息的成员。",
+        "Start the other members. If they are lost, run `rocketmq-agent start INSTANCE --accept-loss`." => "启动其他成员。如果它们已经丢失，运行 `rocketmq-agent start INSTANCE --accept-loss`。";
     "waits-for-new-master":
         "The group continues from the store of another host. This member follows it as soon as a master runs there." => "这个组从另一台主机的存储继续。那个存储有了主节点之后，这个成员就会跟随它。",
         "This member may have messages that are no longer part of the group." => "它可能有已不属于这个组的消息。",

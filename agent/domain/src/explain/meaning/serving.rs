@@ -45,7 +45,7 @@ meanings! {
         "Elections need a majority of the controllers. If one more fails, there may be none." => "多数 controller 在运行时才能选举；再少一个也许就不能了。",
         "Check that host: `rocketmq-agent status`, then `rocketmq-agent doctor reach`." => "查看那台主机：先 `rocketmq-agent status`，再 `rocketmq-agent doctor reach`。";
     "cut-off":
-        "The master's host hears no majority of the config hosts while the master does without a slave, or an elected master reaches nobody." => "主节点不等从节点就确认发送，而它的主机联系不到多数配置主机；或者选举出的主节点联系不到任何成员。",
+        "The master's host hears no majority of the config hosts while the master does without a slave, or an elected master has lost its slaves and most controllers." => "主节点不等从节点就确认发送，而它的主机联系不到多数配置主机；或者选举出的主节点失去了从节点和多数 controller。",
         "The other side may give the group another master, so this one refuses sends. Its messages can be read." => "另一侧可能为这个组换一个主节点，所以它拒绝发送。它的消息仍可读取。",
         "Restore the network, start the other agents, or bring the slave back. The fence then ends by itself." => "恢复网络、启动其他 agent，或让从节点回来。之后它会自动恢复接收。";
     "dead-letters":
@@ -156,6 +156,10 @@ meanings! {
         "The master of a new group waits for its topics, consumer groups and users." => "新组的主节点在等待它的主题、消费组和用户。",
         "Clients do not send to it yet. The other masters take all messages." => "客户端还不会向它发送。其他主节点接收全部消息。",
         "Wait a minute. If it stays, check its slave and the masters that `topics_from` names." => "等待一分钟。如果一直如此，请检查它的从节点和 `topics_from` 所写的主节点。";
+    "no-assignment":
+        "A proxy assigns no queues to gRPC PushConsumers, usually because a group of brokers has only its slave." => "proxy 不给 gRPC PushConsumer 分配队列，通常是因为某个 broker 组只剩从节点。",
+        "One that starts now gets nothing from any group. Running consumers, SimpleConsumers and senders go on." => "现在启动的收不到任何组的消息。运行中的消费者、SimpleConsumer 和发送方不受影响。",
+        "Start the missing master, or promote its slave. `broker.acting = true` prevents this from 5.5.0 on." => "启动缺少的主节点，或提升它的从节点。从 5.5.0 起，`broker.acting = true` 可以避免这种情况。";
     "no-history":
         "A slave lacks the messages that its master stored before the slave was added." => "从节点没有它开始之前主节点存储的消息。",
         "A new slave starts at the master's last commit log file. Older messages exist only on the master." => "新的从节点从主节点最后一个 commit log 文件开始；更早的只在主节点上。",
@@ -324,6 +328,14 @@ meanings! {
         "The master may have lost the end of its log, and consumers may hold offsets of lost messages." => "主节点可能丢了日志的末尾，而消费者可能持有已丢失消息的进度。",
         "New messages would get those offsets and be skipped. The master refuses sends until the offsets are moved back." => "新消息会占用这些位置并被跳过。消费进度退回之前，主节点拒绝发送。",
         "Wait a few seconds. If it stays, `journalctl -u rocketmq-agent` says why." => "等待几秒。如果一直如此，`journalctl -u rocketmq-agent` 会说明原因。";
+    "users-differ":
+        "A slave has other users, keys or rights than its master. RocketMQ does not replicate them." => "从节点的用户、密钥或权限与主节点的不同。RocketMQ 不复制它们。",
+        "As a master it would admit other clients, so a planned change of master is refused." => "它成为主节点后会接纳不同的客户端，所以计划内的主节点更换会被拒绝。",
+        "Set these users again with `mqadmin` and `-c CLUSTER`, or declare them in the cluster file." => "用 `mqadmin` 加 `-c CLUSTER` 重新设置这些用户，或在集群文件中声明它们。";
+    "writes-wiped":
+        "A NameServer's routes give a master no write permission, as after `mqadmin wipeWritePerm`." => "某个 NameServer 的路由没有给主节点写权限，例如在 `mqadmin wipeWritePerm` 之后。",
+        "Its clients send nothing to that master. If no other one is left, they get \"No route info\"." => "它的客户端不向这个主节点发送。如果没有别的主节点，它们会得到 \"No route info\"。",
+        "Run `mqadmin addWritePerm`, or `rocketmq-agent restart INSTANCE --now`." => "运行 `mqadmin addWritePerm`，或 `rocketmq-agent restart INSTANCE --now`。";
     "wrong-id":
         "A NameServer lists this broker under another brokerId." => "某个 NameServer 上，这个 broker 登记为另一个 brokerId。",
         "A master under a slave's id receives no sends. A slave under id 0 displaces the master." => "以从节点 id 登记的主节点收不到发送；以 id 0 登记的从节点会把主节点挤掉。",

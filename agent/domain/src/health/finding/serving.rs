@@ -155,6 +155,11 @@ findings! {
         "restart it, or run `mqadmin updateBrokerConfig -k brokerPermission -v 6`: somebody removed its write permission online"
         => "它不接收消息：它运行所用的 brokerPermission = {permission}",
         "有人在线去掉了写权限；`mqadmin updateBrokerConfig -k brokerPermission -v 6` 或重启会恢复";
+    WRITES_WIPED: "writes-wiped",
+        "clients of NameServer {namesrvs} send nothing to it: somebody removed its write permission from the routes there",
+        "run `mqadmin addWritePerm -n '{namesrvs}' -b {group}`"
+        => "NameServer {namesrvs} 的客户端不向它发送：有人从那里的路由中去掉了它的写权限",
+        "运行 `mqadmin addWritePerm -n '{namesrvs}' -b {group}`";
     FENCE_LIFTING: "read-only",
         "it accepts no messages yet: the agent is giving its write permission back", "wait: that takes seconds"
         => "它还不接收消息：agent 正在恢复它的写权限", "请等待：只需几秒";
@@ -171,9 +176,9 @@ findings! {
         "检查主机之间的网络。controller 有回答后它会重新启动";
     CUT_OFF: "cut-off",
         "it accepts no messages: its host is cut off from the others, which may give its group another master",
-        "check the network between the hosts, and that their agents run"
+        "start the other hosts and their agents, or check the network between the hosts"
         => "它不接收消息：它的主机与其他主机失去联系，而它们可能为它的组换一个主节点",
-        "检查主机之间的网络，以及各主机的 agent 是否在运行";
+        "启动其他主机和它们的 agent，或检查主机之间的网络";
     UNVERIFIED: "unverified",
         "it accepts no messages yet: its log may have lost its end, and consumers that read further move back first",
         "wait: that takes seconds. If it stays, read `journalctl -u rocketmq-agent`"
@@ -297,6 +302,16 @@ findings! {
         "check the NameServers, from which it gets its routes, and the masters"
         => "它会回答，但不知道去 broker 的路：{code} {message}",
         "它从 NameServer 得知路由：查看它们和主节点";
+    NO_ASSIGNMENT: "no-assignment",
+        "gRPC PushConsumers that start now get no messages, from any group ({code})",
+        "start the missing master. With broker.acting = true, they can read without it"
+        => "现在启动的 gRPC PushConsumer 收不到任何组的消息（{code}）",
+        "启动缺少的主节点。设置 broker.acting = true 之后，没有它也能读取";
+    USERS_DIFFER: "users-differ",
+        "users or their rights differ from its master's ({count}): {users}‹ and {more} more›",
+        "set them on all brokers again: `mqadmin updateUser`, `createUser` or `updateAcl` with `-c CLUSTER`. `mqadmin copyUser` and `copyAcl` copy the master's"
+        => "有 {count} 个用户或其权限与主节点的不同：{users}‹ 等，另有 {more} 个›",
+        "在所有 broker 上重新设置：带 `-c CLUSTER` 运行 `mqadmin updateUser`、`createUser` 或 `updateAcl`。`mqadmin copyUser` 和 `copyAcl` 会复制主节点的";
     REMOTING_SILENT: "remoting-silent",
         "it does not answer clients of the remoting protocol: {why}", ""
         => "它不回答 remoting 协议的客户端：{why}", "";

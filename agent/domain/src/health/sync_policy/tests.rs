@@ -104,6 +104,7 @@ fn facts(ha: Fact<HaConnection>, partner: Fact<PartnerFacts>) -> BrokerFacts {
         missing_topics: Default::default(),
         unreached: Vec::new(),
         lost_address: None,
+        wiped_at: Vec::new(),
         permission: None,
         members: None,
         runtime: Fact::Known(Runtime { max_offset: 1000, ..Runtime::default() }),

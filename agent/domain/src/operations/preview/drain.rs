@@ -9,7 +9,7 @@ use crate::{
     },
     operations::{membership::Operation, waiver::Waived},
     placement::{MASTER_ID, drained::Drained},
-    vocabulary::HostName,
+    vocabulary::{HostName, Role},
 };
 
 impl Draft<'_> {
@@ -97,6 +97,14 @@ impl Draft<'_> {
             "{group}: when {host} goes off, sends can fail for some seconds, until the controllers drop its member there",
             "{group}：{host} 关闭时，在 controller 去掉它在那里的成员之前，发送可能失败几秒钟"
         ));
+        }
+        let has_proxies = placement.services.iter().any(|it| it.role == Role::Proxy && stays(&it.host));
+        if has_proxies && !topology.acting && placement.masters_on(host).any(|it| placement.slaves(it).next().is_some())
+        {
+            self.say(text!(
+                "warning: gRPC PushConsumers that start while {host} is off get no messages until it is back. broker.acting = true prevents that",
+                "警告：在 {host} 关闭期间启动的 gRPC PushConsumer 在它恢复之前收不到消息。broker.acting = true 可以避免"
+            ));
         }
         for (group, master) in placement.slaves_on(host).filter(|(_, master)| waits && stays(master)) {
             let can_lower =

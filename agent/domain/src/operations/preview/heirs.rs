@@ -3,7 +3,10 @@
 use super::{Count, Draft, Halt, all_speak};
 use crate::{
     admission::finding::QUEUES_DIFFER,
-    health::report::{InstanceReport, in_words},
+    health::{
+        finding::USERS_DIFFER,
+        report::{InstanceReport, in_words},
+    },
     language::Text,
     operations::{finding, step::elected_master, waiver::Waived},
     register::{document::intent::Move, protocol::Protocol},
@@ -101,7 +104,8 @@ impl Draft<'_> {
     /// Returns whether a member has all that any consumer group still needs. If not, a person must have given that up.
     pub(super) fn has_everything(&mut self, next @ (group, host): &Move, waived: Waived) -> Result<bool, Halt> {
         let lines = self.lines.len();
-        for (count, finding) in [(Count::Missing, finding::HEIR_LACKS), (Count::Numbering, finding::HEIR_DIFFERS)] {
+        let checks = [(Count::Missing, finding::HEIR_LACKS), (Count::Numbering, finding::HEIR_DIFFERS)];
+        for (count, finding) in checks.into_iter().chain([(Count::Users, finding::HEIR_ADMITS)]) {
             let Some(found) = self.count(count, next)? else { continue };
             let cause = finding.with(&[("group", group), ("host", host), ("found", &found)]);
             if !waived.unread {
@@ -147,6 +151,9 @@ impl Draft<'_> {
                 "警告：{host} 上的 {group}：{}。在旧的主节点回来之前，消费者可能漏掉消息",
                 cause.what
             ));
+        }
+        if let Some(cause) = slave.warnings.iter().find(|it| USERS_DIFFER.is(it)) {
+            self.say(text!("warning: {group} on {host}: {}", "警告：{host} 上的 {group}：{}", cause.what));
         }
         if slave.answers
             && let Some(found) = self.count(Count::Skipped, next)?

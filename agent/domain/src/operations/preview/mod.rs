@@ -66,6 +66,8 @@ pub enum Count {
     Skipped,
     /// The pending timers of the master.
     Timers,
+    /// The users that differ on the heir.
+    Users,
 }
 
 #[derive(Debug, Clone, Default)]

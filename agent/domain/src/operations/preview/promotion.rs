@@ -71,6 +71,11 @@ impl Draft<'_> {
                 "其他 controller 以及之后的 broker 需要重启才能认识新的 controller。在此之前，再丢失一台主机就无法选举"
             ));
         }
+        if self.facts.topology.mode.is_raft() {
+            let is_same =
+                host == by && self.facts.topology.host(host).is_some_and(|it| *address == Address::Ip(it.address));
+            self.keeps_majorities(host, is_same)?;
+        }
         if lost.is_some() {
             return self.commit(operation, lost, moves);
         }
@@ -81,6 +86,33 @@ impl Draft<'_> {
             address: address.clone(),
             moves: [moves, elections].concat(),
         })
+    }
+
+    /// Checks that each group of DLedger has a majority without a host, and says what the others' restarts cost.
+    fn keeps_majorities(&mut self, host: &HostName, is_same: bool) -> Result<(), Halt> {
+        for group in self.placement.brokers_on(host).map(|seat| &seat.group) {
+            let (ready, all) = (self.ready_members(group, host).len(), self.placement.members(group).count());
+            if ready * 2 <= all {
+                return Err(text!(
+                    "nothing was changed: without {host}, too few members of {group} are ready ({ready} of {all}). Start the others first",
+                    "没有做任何更改：除去 {host}，{group} 就绪的成员太少（{all} 个中的 {ready} 个）。请先启动其他成员"
+                ).into());
+            }
+            if is_same {
+                continue;
+            }
+            self.say(text!(
+                "{group}: its other members need a restart to know the new one, the master last",
+                "{group}：它的其他成员需要重启才能认识新成员，主节点最后重启"
+            ));
+            if (ready - 1) * 2 <= all {
+                self.say(text!(
+                    "warning: {group} has no majority during these restarts, and takes no sends meanwhile",
+                    "警告：{group} 在这些重启期间没有多数，因此不接收消息"
+                ));
+            }
+        }
+        Ok(())
     }
 
     /// Checks the promotions that an operation makes, and returns them.

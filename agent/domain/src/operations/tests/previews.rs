@@ -50,7 +50,7 @@ fn every_planned_move_refuses_an_heir_that_lacks_unread_messages() {
     for request in [switchover, promotion(Waived::default()), replace, Request::RemoveHost(vm(2)), convert] {
         let outcome = |count| previewed(&idle(), &request, count, &LifeSigns::default()).outcome;
         assert!(outcome(None).is_ok(), "{request:?}: {:?}", outcome(None));
-        for count in [Count::Missing, Count::Numbering] {
+        for count in [Count::Missing, Count::Numbering, Count::Users] {
             assert!(matches!(outcome(Some(count)), Err(Halt::Refusal(why)) if why.contains("775")), "{request:?}");
         }
     }

@@ -32,6 +32,12 @@ impl FromStr for Resource {
 }
 
 impl Resource {
+    /// Returns a character that no topic or consumer group can have (`TopicValidator`).
+    pub fn impossible_sign(&self) -> Option<char> {
+        let name = self.0.strip_prefix("Topic:").or_else(|| self.0.strip_prefix("Group:"))?;
+        name.chars().find(|it| !it.is_ascii_alphanumeric() && !"%|_-*".contains(*it))
+    }
+
     /// Returns whether it names everything that the other one names.
     pub fn covers(&self, other: &Self) -> bool {
         self.0.strip_suffix('*').map_or(self == other, |start| other.0.starts_with(start))

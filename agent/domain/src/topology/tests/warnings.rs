@@ -64,3 +64,29 @@ fn a_retention_shorter_than_a_delay_ends_a_promise() {
         assert_eq!(warned(&with(line)), [""; 0]);
     }
 }
+
+#[test]
+fn a_right_that_matches_nothing_and_a_name_that_only_looks_right_are_named() {
+    let file = |name: &str, resource: &str| {
+        let right = format!("[[user.right]]\ndecision = \"deny\"\nactions = [\"Pub\"]\nresources = [\"{resource}\"]");
+        warned(&with(&format!("[acl]\naccess_key = \"admin\"\n[[user]]\nname = \"{name}\"\n{right}")))
+    };
+    assert_eq!(file("orders-app", "Topic:%RETRY%Pay_1-*"), [""; 0]);
+    assert_eq!(file("orders-app", "Topic:Payments，Topic:Refunds"), ["no-effect"]);
+    assert_eq!(file("orders–app", "Topic:Payments"), ["odd-character"]);
+}
+
+#[test]
+fn proxies_need_acting_slaves_and_their_own_limits() {
+    assert_eq!(warned(&with("[proxy]")), ["ends-promise"]);
+    let raised = "acting = true\nconfig.maxMessageSize = 8388608\n[proxy]\n";
+    assert_eq!(warned(&with(raised)), ["half-a-pair"]);
+    assert_eq!(warned(&with(&format!("{raised}config.maxMessageSize = 8388608"))), [""; 0]);
+}
+
+#[test]
+fn a_folder_that_java_cannot_log_to_or_that_was_gbk_is_named() {
+    for folder in ["/a\\\"b", "/ϵͳ/mq"] {
+        assert_eq!(warned(&with(&format!("log_dir = \"{folder}\""))), ["odd-character"], "{folder}");
+    }
+}

@@ -65,6 +65,17 @@ fn rights(user: &UserFile, index: usize, problems: &mut Problems<'_>) -> Vec<Wan
             (*at, Wanted { resource: resource.clone(), fallback: right.fallback, actions, networks, decision })
         })
     });
+    for At { value: resource, at } in user.rights.iter().flat_map(|it| &it.resources) {
+        if let Some(sign) = resource.impossible_sign() {
+            let what = text!(
+                "\"{}\" matches nothing, because no topic or group has '{sign}' in its name",
+                "\"{}\" 匹配不到任何东西，因为主题和消费组的名字里不会有 '{sign}'",
+                resource.0
+            );
+            let fix = text!("write each resource in its own quotes", "每个资源单独写在一对引号里");
+            problems.warn(*at, "no-effect", format!("user[{index}].right.resources"), what, fix);
+        }
+    }
     let mut all = BTreeMap::<(bool, Resource), Wanted>::new();
     for (at, wanted) in listed.chain(stated) {
         let known = all.entry((wanted.fallback, wanted.resource.clone())).or_insert_with(|| wanted.clone());

@@ -252,6 +252,7 @@ impl World<'_> {
             missing_topics: [].into(),
             unreached: Vec::new(),
             lost_address: None,
+            wiped_at: Vec::new(),
         };
         let is_lowered = is_master && facts.lacks_connection() && scene.broker.is_empty();
         if let Fact::Known(config) = &mut facts.config {

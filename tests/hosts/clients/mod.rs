@@ -1,0 +1,87 @@
+//! Tests who can use a cluster: its users, its gRPC consumers, and the clients that a change locks out.
+//!
+//! `RELEASE=COMMIT` runs the claims on a released package.
+
+mod grpc;
+mod locks;
+mod users;
+
+use crate::{
+    bring_up, joining,
+    lab::Lab,
+    real::{
+        SHORT_LIVED,
+        runner::{Suite, claims},
+    },
+    two_faults::suite,
+};
+
+const AUTO: &str = "[rollout]\nrestart = \"auto\"\n";
+/// The options of instances that use TLS, and accept plain text too.
+const SPEAKS: &str = "java_options = [\"-XX:TieredStopAtLevel=1\", \"-Dtls.enable=true\"]\n";
+
+fn readme(version: &'static str) -> Lab {
+    Lab::of_the_readme(version, "2m-2s-sync").of_chosen_release()
+}
+
+fn with_proxies(lab: Lab) -> Lab {
+    lab.with_sections(&format!("[proxy]\nheap = \"192M\"\n{SHORT_LIVED}"))
+}
+
+/// Puts sections before the hosts, so that the keys of `[broker]` stay together.
+fn rolling(lab: Lab) -> Lab {
+    lab.edited(|file| format!("{AUTO}{file}"))
+}
+
+pub fn suites() -> Vec<Suite<Lab>> {
+    vec![
+        suite!(
+            "users",
+            readme("5.5.0").with_access_control(),
+            users::a_slave_with_other_users_is_named_and_is_not_made_master,
+        ),
+        Suite {
+            name: "users-elected",
+            lab: || {
+                Lab::with_defaults("5.5.0", "controller", &["vm1", "vm2", "vm3"])
+                    .of_chosen_release()
+                    .with_access_control()
+            },
+            claims: claims![Lab:
+                users::an_elected_master_admits_nobody_whom_the_former_one_refused,
+                bring_up::stopping_the_hosts_leaves_no_abort_file,
+            ],
+        },
+        Suite {
+            name: "closed",
+            lab: || readme("5.5.0"),
+            claims: claims![Lab:
+                joining::a_cluster_of_init_with_acl_admits_only_those_with_its_key,
+                bring_up::stopping_the_hosts_leaves_no_abort_file,
+            ],
+        },
+        suite!(
+            "grpc-acting",
+            with_proxies(readme("5.5.0").with_timers().with_acting_slaves()),
+            grpc::consumers_behind_a_proxy_are_counted,
+            grpc::a_push_consumer_that_starts_while_a_host_is_off_reads_both_groups,
+        ),
+        suite!(
+            "grpc-plain",
+            with_proxies(readme("5.5.0")),
+            grpc::without_acting_slaves_the_drain_and_the_proxy_say_who_cannot_read,
+        ),
+        suite!("locks-acl", rolling(with_proxies(readme("5.5.0"))), locks::access_control_goes_on_and_off_again),
+        suite!(
+            "locks-tls",
+            rolling(with_proxies(readme("5.5.0"))).edited(|file| file.replace(SHORT_LIVED, SPEAKS)),
+            locks::enforced_tls_that_nobody_confirms_is_taken_back,
+        ),
+        suite!(
+            "locks-4.9.4",
+            rolling(readme("4.9.4")),
+            locks::a_namesrv_that_shuts_the_brokers_out_is_taken_back,
+            locks::access_control_is_taken_back_half_way,
+        ),
+    ]
+}

@@ -1,0 +1,90 @@
+//! Tests new and emptied members in the mode `dledger`. `RELEASE=COMMIT` runs the claims on a released package.
+
+use crate::{
+    bring_up,
+    lab::Lab,
+    losses_elected,
+    one_file::share_a_secret,
+    operations::ok,
+    real::{
+        LONG, Sender,
+        runner::{Suite, claims},
+        until,
+    },
+    vm::DATA,
+    voters,
+};
+use rocketmq_agent_domain::vocabulary::Role;
+use std::fs;
+
+const GROUP: &str = "broker-a";
+
+pub fn suites() -> Vec<Suite<Lab>> {
+    vec![Suite {
+        name: "voters",
+        lab: || {
+            let lab = Lab::with_defaults("4.9.4", "dledger", &["vm1", "vm2", "vm3"]).of_chosen_release();
+            lab.edited(|file| format!("[rollout]\nrestart = \"auto\"\n{}", file.replace("\"256M\"", "\"512M\"")))
+        },
+        claims: claims![Lab:
+            losses_elected::the_package_and_one_file_bring_up_a_group_that_elects_its_master,
+            voters::an_emptied_member_elects_nobody_who_lacks_messages,
+            voters::a_lost_host_is_replaced_and_its_successor_counts_once_it_replicates,
+            bring_up::stopping_the_hosts_leaves_no_abort_file,
+        ],
+    }]
+}
+
+/// Two members acknowledge messages. Then one of them is off, the other is emptied, and the third one returns.
+pub fn an_emptied_member_elects_nobody_who_lacks_messages(lab: &mut Lab) {
+    share_a_secret(lab);
+    lab.warm_up("Kept");
+    let master = lab.master_of(GROUP);
+    let [behind, emptied] = lab.in_role(GROUP, Role::Slave)[..] else { panic!("two slaves") };
+    ok(lab.host(behind), &format!("stop {GROUP} --now"));
+    let sent = lab.send_with("Kept", "on-two", 50, "kind=plain");
+    for host in [master, emptied] {
+        ok(lab.host(host), &format!("stop {GROUP} --now"));
+    }
+    for entry in fs::read_dir(lab.host(emptied).path(&format!("{DATA}/{GROUP}/store"))).unwrap() {
+        let path = entry.unwrap().path();
+        if path.is_dir() { fs::remove_dir_all(path) } else { fs::remove_file(path) }.unwrap();
+    }
+    let starts = [behind, emptied].map(|host| lab.host(host).begin(&["rocketmq-agent", "start", GROUP]));
+    until(LONG, "the third one answers", || lab.instance(behind, GROUP).is_ok_and(|it| it.answers));
+    lab.until_reason(emptied, GROUP, "waits-for-members");
+    ok(lab.host(master), &format!("start {GROUP}"));
+    lab.until_ready();
+    starts.into_iter().for_each(|mut it| drop(it.wait()));
+    lab.receive_all("Kept", "Whole", &sent);
+}
+
+pub fn a_lost_host_is_replaced_and_its_successor_counts_once_it_replicates(lab: &mut Lab) {
+    let sender = Sender::start_with_defaults(lab, "Kept", "replaced", 20);
+    lab.vm("vm3").power_off();
+    lab.lose("vm3");
+    let copies = |lab: &Lab| lab.instance(lab.master_of(GROUP), GROUP).ok().and_then(|it| it.access.copies);
+    until(LONG, "two members serve", || copies(lab) == Some(2) && lab.in_role(GROUP, Role::Slave).len() == 1);
+    let said = ok(lab.host("vm1"), "host replace vm3 vm4 --address 10.77.0.4 --yes --accept-loss");
+    println!("{said}");
+    assert!(said.contains("takes no sends meanwhile"), "{said}");
+    let invited = ok(lab.host("vm1"), "invite vm4");
+    lab.another("vm4").ok(&["sh", "-c", invited.lines().next().unwrap()]);
+    until(LONG * 2, "the new member replicates", || {
+        let is_listed = lab.instance("vm4", GROUP).is_ok_and(|it| it.role != Role::Member);
+        let counts =
+            ["vm1", "vm2"].iter().any(|host| lab.instance(host, GROUP).is_ok_and(|it| it.access.copies == Some(3)));
+        assert!(
+            !counts || is_listed || lab.instance("vm4", GROUP).unwrap().max_offset > Some(0),
+            "it counts too early"
+        );
+        counts && is_listed
+    });
+    lab.has_namesrv("vm4");
+    lab.until_ready();
+    sender.until_acknowledged(20);
+    let (all, sent) = (sender.acknowledged().1, sender.stop());
+    println!("  {} of {all} sends were acknowledged", sent.len());
+    lab.receive_all("Kept", "AfterTheLoss", &sent);
+    lab.vms.retain(|vm| vm.name != "vm3");
+}
