@@ -128,6 +128,19 @@ pub(super) fn place(file: &ClusterFile, hosts: &mut [Host], problems: &mut Probl
     places
 }
 
+/// Warns of a dashboard that signs with the administrator's key for everybody.
+fn judge_login(file: &ClusterFile, problems: &mut Problems<'_>) {
+    let open = file.dashboard.as_ref().filter(|jar| !jar.login.as_ref().is_some_and(|login| login.value));
+    if let (Some(dashboard), Some(_)) = (open, &file.acl) {
+        let what = text!(
+            "undoes [acl]: whoever reaches its port acts as the administrator",
+            "使 [acl] 失效：能连上它的端口的人都以管理员身份操作"
+        );
+        let fix = text!("set dashboard.login = true", "设置 dashboard.login = true");
+        problems.warn(dashboard.at, "ends-promise", "dashboard", what, fix);
+    }
+}
+
 /// Returns the jars; reports every problem. Also checks whether the release has a proxy at all.
 pub(super) fn read_jars(file: &ClusterFile, version: Option<Version>, problems: &mut Problems<'_>) -> Vec<Jar> {
     if let (Some(proxy), Some(version)) = (&file.proxy, version.filter(|version| *version < PROXY_SINCE)) {
@@ -141,6 +154,7 @@ pub(super) fn read_jars(file: &ClusterFile, version: Option<Version>, problems: 
         );
         problems.add(proxy.at, "mode-needs-release", "proxy", what, fix);
     }
+    judge_login(file, problems);
     let mut found = Vec::new();
     for (role, _, jar) in jars(file) {
         if let Some(source) = &jar.source {

@@ -90,3 +90,12 @@ fn a_folder_that_java_cannot_log_to_or_that_was_gbk_is_named() {
         assert_eq!(warned(&with(&format!("log_dir = \"{folder}\""))), ["odd-character"], "{folder}");
     }
 }
+
+#[test]
+fn a_dashboard_without_a_login_undoes_access_control() {
+    let dashboard = format!("[dashboard]\nsource = \"/opt/dashboard.jar\"\nsha256 = \"{}\"\n", "0".repeat(64));
+    let closed = format!("[acl]\naccess_key = \"admin\"\n{dashboard}");
+    assert_eq!(warned(&with(&closed)), ["ends-promise"]);
+    assert_eq!(warned(&with(&format!("{closed}login = true"))), [""; 0]);
+    assert_eq!(warned(&with(&dashboard)), [""; 0]);
+}
