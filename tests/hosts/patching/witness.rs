@@ -3,13 +3,14 @@
 use crate::{
     aged::past::fill_to,
     lab::Lab,
-    members::{acknowledges, never},
+    members::never,
     one_file::{FILE, WITNESS, apply},
     operations::ok,
     real::{LONG, poll, until},
     vm::{self, DATA},
     workload::TOPIC,
 };
+use rocketmq_agent::rocketmq::remoting::{Broker, OutgoingMessage, SendStatus};
 use std::time::Duration;
 
 const GROUPS: [&str; 2] = ["broker-a", "broker-b"];
@@ -17,6 +18,13 @@ const GROUPS: [&str; 2] = ["broker-a", "broker-b"];
 /// Returns the hosts of a group's master and slave.
 fn hosts_of(lab: &Lab, group: &str) -> (&'static str, &'static str) {
     if lab.master_of(group) == "vm1" { ("vm1", "vm2") } else { ("vm2", "vm1") }
+}
+
+/// Sends a message to the address that this member reports. Returns whether the answer was SEND_OK.
+fn acknowledges(lab: &Lab, host: &str, group: &str, body: &str) -> bool {
+    let member = Broker::new(&lab.client, lab.instance(host, group).unwrap().address, Duration::from_secs(8));
+    lab.wait(member.send(OutgoingMessage::new(TOPIC, 0, body.to_owned())))
+        .is_ok_and(|it| it.status == SendStatus::SendOk)
 }
 
 /// The witness is off, and then the other host shuts down. Its drain has lifted the quorum.
