@@ -66,7 +66,7 @@ pub fn explain_names_the_way_to_go_on_without_a_majority(lab: &mut Lab) {
     let invited = ok(lab.host("vm1"), "invite vm3");
     lab.host("vm3").ok(&["sh", "-c", invited.lines().next().unwrap()]);
     lab.until_ready();
-    ["vm3", "vm2"].iter().for_each(|host| lab.vm(host).power_off());
+    ["vm3", "vm2"].iter().for_each(|host| lab.vm(host).vanish());
     let command = poll(LONG, "explain has the command", || {
         let said = vm::text(&lab.host("vm1").exec(&["rocketmq-agent", "explain"]));
         let words = said.split_whitespace().collect::<Vec<_>>().join(" ");
