@@ -123,7 +123,12 @@ fn rollout_goal(goal: &Goal, desired: &Arc<Desired>) -> rollout::Goal {
 
 fn converge_goal(goal: &Goal, desired: &Arc<Desired>) -> converge::Goal {
     let agents = agents(&goal.cluster.topology);
-    let config_hosts = if goal.config.synced { config_hosts(&goal.cluster.topology) } else { BTreeSet::new() };
+    // Hosts that `apply --without` has left out can promote nobody. A host that is left out itself counts all of them.
+    let config_hosts = match &goal.config.config_hosts {
+        voters if voters.contains(&desired.host) => voters.clone(),
+        _ if goal.config.synced => config_hosts(&goal.cluster.topology),
+        _ => BTreeSet::new(),
+    };
     converge::Goal {
         desired: Arc::clone(desired),
         agents,
