@@ -1,6 +1,7 @@
 //! Tests the campaign's checker with histories that are wrong, and its schedules, advice, page and tables.
 #![allow(clippy::unwrap_used, clippy::panic)]
 
+mod aged;
 mod model;
 
 use model::{
@@ -105,8 +106,8 @@ fn a_stored_half_message_may_wait_only_for_a_clock_that_was_ahead() {
 
 #[test]
 fn two_power_losses_excuse_only_the_last_instant() {
-    assert_eq!(broken(&format!("{LOST}2300 BEGIN blackout vm2")), []);
-    assert_eq!(broken(&format!("{LOST}9000 BEGIN blackout vm2")), [NothingLost]);
+    assert_eq!(broken(&format!("{LOST}2210 BEGIN blackout vm2")), []);
+    assert_eq!(broken(&format!("{LOST}2300 BEGIN blackout vm2")), [NothingLost]);
     assert_eq!(broken(&format!("{LOST}2300 BEGIN power-loss vm1\n9000 BEGIN power-loss vm2")), [NothingLost]);
 }
 

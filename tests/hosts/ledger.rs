@@ -71,6 +71,7 @@ impl Ledger {
                     self.to_retry.insert(body.to_owned());
                 }
             }
+            "DELETED" => self.acknowledged.retain(|it| kind(it) != body),
             "AGAIN" => {
                 self.deliveries += 1;
                 self.to_retry.remove(body);

@@ -23,6 +23,11 @@ impl Vm {
         }
     }
 
+    /// Changes the packet filter of the host's network.
+    pub fn nft(&self, rules: &str) {
+        run("ip", &["netns", "exec", &self.namespace(), "nft", rules]);
+    }
+
     /// Sets whether the host and the other hosts can reach each other. This machine always can.
     pub fn set_reachable(&self, reachable: bool) {
         run("bridge", &["link", "set", "dev", &self.cable(), "isolated", if reachable { "off" } else { "on" }]);

@@ -25,6 +25,10 @@
 //   stop, start            the consumer
 //   audit                  reads all queues of the masters, and writes a line TOPIC BODY for each message to LOG.stored
 //   halves                 does the same for the half messages of transactions
+//   long-timers            adds the kind long, a timer of 120 s
+//   tenants A,B            runs these commands of Tenants.java, after all earlier ones
+//   meanwhile A,B          does the same without waiting for them. A failure drops the rest
+//   rest SECONDS           stops the consumer, and starts it after that time, without waiting for it
 
 import java.io.PrintStream;
 import java.net.InetSocketAddress;
@@ -33,6 +37,9 @@ import java.util.List;
 import java.util.Scanner;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.locks.LockSupport;
@@ -73,7 +80,9 @@ public final class Workload {
     private final DefaultMQProducer producer = new DefaultMQProducer("workload", signer);
     private final TransactionMQProducer transactor = new TransactionMQProducer("transactions", signer);
     private final AtomicInteger inFlight = new AtomicInteger();
+    private final ExecutorService office = Executors.newSingleThreadExecutor(), rests = Executors.newSingleThreadExecutor();
     private DefaultMQPushConsumer consumer;
+    private Tenants tenants;
     private volatile boolean paused = true;
 
     private Workload(String[] args) throws Exception {
@@ -116,7 +125,12 @@ public final class Workload {
     }
 
     private void obey(String command) throws Exception {
-        switch (command) {
+        String[] words = command.split(" ", 2);
+        switch (words[0]) {
+            case "long-timers": sender("long", 6); break;
+            case "tenants": administer(words[1]).get(); break;
+            case "meanwhile": administer(words[1]); break;
+            case "rest": rests.execute(() -> rest(Long.parseLong(words[1]))); break;
             case "create": createTopics(); break;
             case "pause": pause(); break;
             case "resume": paused = false; break;
@@ -125,9 +139,46 @@ public final class Workload {
             case "orderly": startOrderlyConsumer(); break;
             case "start": startConsumer(); break;
             case "stop": consumer.shutdown(); break;
-            case "audit": audit(MIXED, ORDERED, RETRIES); break;
+            case "audit": auditAll(); break;
             case "halves": audit("RMQ_SYS_TRANS_HALF_TOPIC"); break;
             default: throw new IllegalArgumentException("no such command");
+        }
+    }
+
+    private Future<?> administer(String commands) throws Exception {
+        if (tenants == null) {
+            tenants = new Tenants(producer, this::note, body -> {
+                inFlight.incrementAndGet();
+                return new Outcome(body);
+            });
+        }
+        return office.submit(() -> {
+            for (String command : commands.split(",")) {
+                tenants.obey(command);
+            }
+            return null;
+        });
+    }
+
+    /** The consumer's application starts again and again until it comes up, as under a supervisor. */
+    private void rest(long seconds) {
+        consumer.shutdown();
+        for (long pause = seconds; pause > 0; ) {
+            try {
+                TimeUnit.SECONDS.sleep(pause);
+                startConsumer();
+                pause = 0;
+            } catch (Exception failed) {
+                pause = 5;
+            }
+        }
+    }
+
+    private void auditAll() throws Exception {
+        if (tenants == null) {
+            audit(MIXED, ORDERED, RETRIES);
+        } else {
+            audit(MIXED, ORDERED, RETRIES, Tenants.AGAIN, Tenants.IDLE, Tenants.LATE);
         }
     }
 
@@ -177,8 +228,8 @@ public final class Workload {
         var outcome = new Outcome(body);
         if (kind.equals("level")) {
             message.setDelayTimeLevel(2);
-        } else if (kind.equals("timer")) {
-            message.getProperties().put("TIMER_DELAY_SEC", "5");
+        } else if (kind.equals("timer") || kind.equals("long")) {
+            message.getProperties().put("TIMER_DELAY_SEC", kind.equals("long") ? "120" : "5");
         }
         try {
             if (kind.equals("async")) {

@@ -7,16 +7,18 @@ use super::{
 };
 use std::collections::{HashMap, HashSet};
 
+/// A step is noted before it is carried out, which takes up to this long.
+const CUT: Millis = 1000;
 /// Two disks that lose their last writes within this time count as losing them in one instant.
-const INSTANT: Millis = 1000;
+const INSTANT: Millis = 500;
+/// The part of the master's log that such an instant may cost.
+const UNFLUSHED: Millis = 10;
 /// A page cache holds a message for at most this long.
 const CACHED: Millis = 60_000;
 /// A broker checks an open transaction within this time.
 const CHECKED: Millis = 120_000;
 /// The agent fences a broker within this time after its disk fails.
 const FENCED: Millis = 8000;
-/// Each fault may repeat a message. More deliveries of one than this come from a loop.
-const REPEATS: usize = 50;
 /// The findings with which an agent says that a master's messages have one copy.
 const ALONE: [&str; 2] = ["sync-lowered", "acknowledged-alone"];
 /// Those with which it names a file of messages that it does not deliver by itself.
@@ -61,7 +63,6 @@ impl Delivery {
     pub fn of(history: &History, promise: Promise) -> Self {
         let mut delivered = HashSet::new();
         let duplicates = history.deliveries.iter().filter(|it| !delivered.insert(it.1)).map(|it| it.0).collect();
-        let names_a_file = history.samples.values().flatten().any(|it| it.ids.iter().any(|id| ASIDE.contains(id)));
         let fate = |send: &Send| {
             let stored = history.stored.as_ref()?;
             let got = delivered.contains(send.body) && (!send.is("grpc") || history.popped.contains(send.body));
@@ -69,13 +70,16 @@ impl Delivery {
                 true => (!got).then_some(Fate::Skipped),
                 false if got && has_expired(history, send) => None,
                 false if !got && waits_for_clock(history, send) => None,
-                false if names_a_file && history.aside.contains(send.body) => Some(Fate::SetAside),
+                false if history.aside.contains(send.body) && history.names(&ASIDE, send, |at| at > send.at) => {
+                    Some(Fate::SetAside)
+                }
                 false if is_excluded(history, send, promise) => Some(Fate::LostAsStated),
                 false => Some(Fate::Lost),
             }
         };
         let sends = history.sends.iter().filter(|it| it.group.is_some());
-        let promised = sends.clone().filter(|it| !it.is("rollback"));
+        let is_deleted = |it: &Send| history.deletions.iter().any(|(kind, at)| it.is(kind) && it.at <= *at);
+        let promised = sends.clone().filter(|it| !it.is("rollback") && !is_deleted(it));
         let fates = promised.filter_map(|it| Some((it.at, it.body.to_owned(), fate(it)?))).collect();
         Self { acknowledged: sends.count(), fates, duplicates }
     }
@@ -96,7 +100,7 @@ impl Delivery {
         if matches!(promise, Promise::TwoHostsOrOneDisk | Promise::PageCacheWithoutSkips) {
             losses.extend(of_fate(Fate::Skipped, Rule::NothingSkipped, "stored messages were not delivered"));
         }
-        let others = [invention, disorder, two_masters, empty_master, repetition].map(|find| find(history));
+        let others = [invention, disorder, two_masters, empty_master].map(|find| find(history));
         let forks = history.logs.iter().filter(|(_, (_, difference))| !difference.is_empty());
         let fork = |(group, (_, how)): (_, &(_, _))| Finding {
             rule: Rule::ForksHeal,
@@ -109,11 +113,18 @@ impl Delivery {
 
 /// Returns whether the message's file or group is gone, which is no loss once it was read.
 fn has_expired(history: &History, send: &Send) -> bool {
-    match (send.group.and_then(|group| history.logs.get(group)), send.offset) {
-        (Some((start, _)), Some(offset)) => offset < *start,
-        (Some((start, _)), None) => *start > 0,
-        (None, _) if send.group == Some("unknown") => history.logs.values().any(|(start, _)| *start > 0),
-        (None, _) => !history.logs.is_empty(),
+    // A send without an offset lies behind the last one that was answered before it began.
+    let earlier = |group: &str| {
+        let mut sends = history.sends_between(0, send.at.saturating_sub(send.took)).iter().rev();
+        sends.find_map(|it| it.offset.filter(|_| it.group == Some(group))).unwrap_or_default()
+    };
+    let is_before = |group: &str, start: u64| send.offset.unwrap_or_else(|| earlier(group)) < start;
+    match send.group.and_then(|group| history.logs.get_key_value(group)) {
+        Some((group, (start, _))) => is_before(group, *start),
+        None if send.group == Some("unknown") => {
+            history.logs.iter().any(|(group, (start, _))| is_before(group, *start))
+        }
+        None => !history.logs.is_empty(),
     }
 }
 
@@ -133,11 +144,12 @@ fn is_excluded<'h>(history: &History<'h>, send: &Send<'h>, promise: Promise) -> 
         _ => it.from,
     };
     let episodes = history.episodes.iter().skip(history.episode_at(send.at)).take(2);
-    let later = episodes.flat_map(|it| &it.spans).filter(|it| moment(it) + INSTANT >= send.at);
+    let later = episodes.flat_map(|it| &it.spans).filter(|it| moment(it) + CUT >= send.at);
     let is_its_host =
         |it: &&Span| it.action == Action::Blackout || history.host_of(send).is_none_or(|of| of == it.host);
     let within = |time| move |it: &&Span| it.action.loses_page_cache() && moment(it) <= send.at + time;
-    let lost_its_disk = later.clone().filter(is_its_host).any(|it| it.action.destroys());
+    let lost_its_disk =
+        later.clone().filter(is_its_host).any(|it| it.action.destroys() && it.action != Action::FlippedBit);
     match promise {
         Promise::Nothing => true,
         Promise::PageCache | Promise::PageCacheWithoutSkips => {
@@ -145,10 +157,14 @@ fn is_excluded<'h>(history: &History<'h>, send: &Send<'h>, promise: Promise) -> 
         }
         Promise::TwoHostsOrOneDisk => {
             let at_once: Vec<&Span> = later.filter(within(INSTANT)).collect();
-            let is_blackout = at_once.iter().any(|it| it.action == Action::Blackout || it.host != at_once[0].host);
+            let is_blackout = at_once.iter().any(|it| within(UNFLUSHED)(it))
+                && at_once.iter().any(|it| it.action == Action::Blackout || it.host != at_once[0].host);
             let says_alone = |it: &&str| ALONE.contains(it);
-            let was_alone =
-                send.ip.is_none() || history.samples_around(send, PROBE).iter().flat_map(|it| &it.ids).any(says_alone);
+            let was_alone = match send.ip {
+                Some(_) => history.samples_around(send, PROBE).iter().flat_map(|it| &it.ids).any(says_alone),
+                // The commit of a transaction may be written as late as its check.
+                None => history.names(&ALONE, send, |at| at + PROBE >= send.at && at <= send.at + CHECKED),
+            };
             is_blackout || (lost_its_disk && was_alone)
         }
     }
@@ -170,20 +186,6 @@ fn invention(history: &History) -> Option<Finding> {
     let stored = history.stored.iter().flatten().map(|body| (history.end, *body));
     let (at, body) = history.deliveries.iter().copied().chain(stored).find(|(_, body)| !is_sent(body))?;
     Some(Finding { rule: Rule::NothingInvented, at, what: format!("{body:?} was not sent, or was rolled back") })
-}
-
-/// Finds a message that is delivered again and again.
-fn repetition(history: &History) -> Option<Finding> {
-    let mut counts = HashMap::<&str, usize>::new();
-    let (at, body) = history
-        .deliveries
-        .iter()
-        .find(|it| *counts.entry(it.1).and_modify(|count| *count += 1).or_insert(1) > REPEATS)?;
-    Some(Finding {
-        rule: Rule::DuplicatesEnd,
-        at: *at,
-        what: format!("{body} was delivered more than {REPEATS} times"),
-    })
 }
 
 /// Finds an acknowledged message that the orderly consumer first got after a later one of its queue.

@@ -12,12 +12,17 @@
 //! | `MASTER HOST GROUP END` | that broker runs as a master, and its log ends there |
 //! | `LOG GROUP START [DIFFERENCE]` | at the end: where the master's log starts, and how the members' logs differ |
 //! | `STORED BODY`, `ASIDE BODY` | at the end: a master or a set-aside file has this message |
+//! | `QUEUES DIFFERENCE` | at the end: an offset of a queue gives different messages on two members |
+//! | `RIGHTS DIFFERENCE` | a master admits a disabled user, or refuses another one |
 //! | `HALF BODY` | at the end: a master has the half message of this transaction |
 
-use super::schedule::Action;
+use super::{Rule, schedule::Action};
 use std::collections::{BTreeMap, HashMap, HashSet};
 
 pub type Millis = u64;
+
+/// The kinds of tests/java/Tenants.java.
+pub const TENANTS: [&str; 3] = ["again", "idle", "late"];
 
 /// A send, at the time of its result.
 #[derive(Debug, Default)]
@@ -101,6 +106,12 @@ pub struct History<'h> {
     pub deliveries: Vec<(Millis, &'h str)>,
     /// What the orderly consumer got from each queue.
     pub sorted: BTreeMap<&'h str, Vec<(Millis, &'h str)>>,
+    /// When the consumer asked for a retry of each message; `None` once it has come.
+    pub retries: HashMap<&'h str, Option<Millis>>,
+    /// When the topic of a kind was deleted last.
+    pub deletions: HashMap<&'h str, Millis>,
+    /// What a look at the members has found.
+    pub flaws: Vec<(Millis, Rule, &'h str)>,
     /// What the gRPC consumer got.
     pub popped: HashSet<&'h str>,
     pub episodes: Vec<Episode<'h>>,
@@ -154,10 +165,18 @@ impl<'h> History<'h> {
             "FAILED" => {
                 self.sends.push(Send { at, body: first, took: fields.next()?.parse().ok()?, ..Send::default() })
             }
-            "GOT" | "LATER" => self.deliveries.push((at, rest)),
+            "GOT" => self.deliveries.push((at, rest)),
+            "LATER" => {
+                self.deliveries.push((at, rest));
+                self.retries.entry(rest).or_insert(Some(at));
+            }
+            "AGAIN" => drop(self.retries.insert(rest, None)),
+            "DELETED" => drop(self.deletions.insert(rest, at)),
+            "QUEUES" => self.flaws.push((at, Rule::QueuesAgree, rest)),
+            "RIGHTS" => self.flaws.push((at, Rule::RightsHold, rest)),
             "SORTED" => self.sorted.entry(more).or_default().push((at, first)),
             "POPPED" => drop(self.popped.insert(rest)),
-            "AGAIN" | "DONE" | "UNDONE" => {}
+            "DONE" | "UNDONE" => {}
             "STATUS" => self.verdicts.entry(first).or_default().push((at, more)),
             "MEMBER" => {
                 let (ip, group, timeline) = (fields.next()?, fields.next()?, fields.next()?.parse().ok());
@@ -190,6 +209,13 @@ impl<'h> History<'h> {
         let samples = samples.map_or(&[][..], Vec::as_slice);
         let [next, last] = [0, delay].map(|time| samples.partition_point(|it| it.at <= send.at + time));
         &samples[next.saturating_sub(1)..samples.len().min(last + 1)]
+    }
+
+    /// Returns whether an agent named one of these findings of the send's group at such a time.
+    pub fn names(&self, ids: &[&str], send: &Send, when: impl Fn(Millis) -> bool) -> bool {
+        let members =
+            self.samples.iter().filter(|((_, group), _)| [Some(*group), Some("unknown")].contains(&send.group));
+        members.flat_map(|it| it.1).any(|it| when(it.at) && it.ids.iter().any(|id| ids.contains(id)))
     }
 
     pub fn sends_between(&self, from: Millis, to: Millis) -> &[Send<'h>] {

@@ -6,6 +6,8 @@ pub mod advice;
 pub mod delivery;
 pub mod history;
 pub mod page;
+mod replays;
+mod routine;
 pub mod schedule;
 pub mod service;
 pub mod table;
@@ -21,10 +23,14 @@ pub enum Rule {
     NothingSkipped,
     NothingInvented,
     DuplicatesEnd,
+    ReplayIsBounded,
+    RetriesArrive,
     OrderHolds,
     OneMaster,
     NoEmptyMaster,
     ForksHeal,
+    QueuesAgree,
+    RightsHold,
     SendsReturn,
     BecomesWhole,
     NotOkWhileClientsFail,
@@ -56,6 +62,12 @@ pub struct Judgement {
 pub fn judge(history: &History, promise: Promise) -> Judgement {
     let delivery = Delivery::of(history, promise);
     let mut findings = delivery.findings(history, promise);
+    findings.extend(replays::findings(history));
+    findings.extend(history.flaws.iter().map(|(at, rule, what)| Finding {
+        rule: *rule,
+        at: *at,
+        what: (*what).to_owned(),
+    }));
     findings.extend(service::findings(history));
     findings.sort_by_key(|it| it.at);
     Judgement { delivery, findings }

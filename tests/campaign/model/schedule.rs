@@ -27,6 +27,10 @@ pub enum Action {
     EmptiedStore,
     FlippedBit,
     CutFile,
+    /// All programs of the host stand still, and it answers no packet.
+    Suspend,
+    /// The host's brokers replicate at 100 kB a second, while their logs grow by megabytes.
+    SlowLink,
     /// The operator reads `explain` while faults last, and types what it says.
     Attend,
     /// The episode's time stands still until a conversion has reached the stage that the target names.
@@ -47,6 +51,24 @@ pub enum Action {
     Rebuild,
     /// To the mode `controller`, or back from it.
     Convert,
+    /// A topic is deleted and made again, and gets messages.
+    Recreate,
+    /// A consumer group is deleted.
+    Regroup,
+    /// A topic gets another queue, and messages.
+    Widen,
+    /// A consumer group is set back.
+    Reset,
+    /// A quiet topic gets messages.
+    Wake,
+    /// The push consumers stop, and start at the step's end.
+    Rest,
+    /// One user is made, and another one disabled.
+    Users,
+    /// Retention deletes what was read on all members of a group.
+    Expire,
+    /// Retention deletes a backlog, on the group's slaves only.
+    ExpireSlave,
 }
 
 use Action::*;
@@ -93,6 +115,11 @@ const OPERATIONS: [(Action, u32); 16] = [
 impl Action {
     pub fn is_fault(self) -> bool {
         self < Attend
+    }
+
+    /// Returns whether it belongs to the ordinary life of an old cluster.
+    pub fn is_routine(self) -> bool {
+        self >= Recreate
     }
 
     /// Returns whether it takes data from a disk. An episode has at most one such step, so one copy survives.
@@ -184,7 +211,7 @@ pub struct Shape {
 }
 
 impl Shape {
-    fn step(&self, random: &mut Rng, among: &[(Action, u32)]) -> Step {
+    pub(super) fn step(&self, random: &mut Rng, among: &[(Action, u32)]) -> Step {
         let among = among.iter().filter(|(action, _)| !self.without.contains(action));
         let actions: Vec<Action> = among.flat_map(|(action, weight)| vec![*action; *weight as usize]).collect();
         let action = random.choice(actions).unwrap();
@@ -194,7 +221,9 @@ impl Shape {
             Port => vec!["9876", "9877", "9878", "10909", "10911", "10912", "10912", "11911"],
             FullDisk => vec!["95", "100"],
             ClockStep => vec!["-3600", "-90", "90", "3600"],
-            EmptiedStore | FlippedBit | CutFile | Switchover | Restart | Resync => self.groups.clone(),
+            EmptiedStore | FlippedBit | CutFile | Switchover | Restart | Resync | Expire | ExpireSlave => {
+                self.groups.clone()
+            }
             _ => vec![""],
         };
         let (at, lasts) = match action {

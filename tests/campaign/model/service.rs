@@ -32,9 +32,12 @@ pub fn findings(history: &History) -> Vec<Finding> {
 
 fn late_sends(history: &History, episode: &Episode) -> Option<Finding> {
     let calm = episode.calm.filter(|calm| episode.to > calm + RETURN)?;
-    let none = history.sends_between(calm, calm + RETURN).iter().all(|it| it.group.is_none());
-    let what = format!("no send was acknowledged in the {} s after the last fault", RETURN / 1000);
-    none.then_some(Finding { rule: Rule::SendsReturn, at: calm, what })
+    // A group that an episode adds also goes in it.
+    let groups = history.samples.iter().filter(|(_, samples)| samples[0].at <= history.episodes[0].from + SILENCE);
+    let is_silent = |group: &&str| history.sends_between(calm, calm + RETURN).iter().all(|it| it.group != Some(group));
+    let group = groups.map(|((_, group), _)| *group).find(is_silent)?;
+    let what = format!("{group} acknowledged no send in the {} s after the last fault", RETURN / 1000);
+    Some(Finding { rule: Rule::SendsReturn, at: calm, what })
 }
 
 fn dead_end(episode: &Episode) -> Option<Finding> {

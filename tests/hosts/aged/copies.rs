@@ -7,13 +7,9 @@ use crate::{
     members::{key_of, never},
     operations::ok,
     real::{LONG, until},
-    vm::{DATA, Vm, run},
+    vm::DATA,
 };
 use std::time::Duration;
-
-fn nft(vm: &Vm, rules: &str) {
-    run("ip", &["netns", "exec", &vm.namespace(), "nft", rules]);
-}
 
 /// The slave also lacks its master's oldest files, and the resync brings them.
 pub fn a_resync_on_a_disk_at_75_percent_deletes_no_message(lab: &mut Lab) {
@@ -43,7 +39,7 @@ pub fn a_long_copy_stops_no_master(lab: &mut Lab) {
     grow(lab, GROUP, 100);
     let (vm1, vm2, broker) = (lab.host("vm1"), lab.host("vm2"), master(lab, GROUP));
     let limit = "tcp sport 10912 limit rate over 500 kbytes/second drop";
-    nft(vm1, &format!("table ip slow {{ chain out {{ type filter hook output priority 0; {limit}; }}; }}"));
+    vm1.nft(&format!("table ip slow {{ chain out {{ type filter hook output priority 0; {limit}; }}; }}"));
     let empty =
         format!("systemctl stop rocketmq-{GROUP} && rm -r /{DATA}/{GROUP}/store/* && systemctl start rocketmq-{GROUP}");
     vm2.ok(&["sh", "-c", &empty]);
@@ -51,7 +47,7 @@ pub fn a_long_copy_stops_no_master(lab: &mut Lab) {
     // A send that waits in vain takes 3 s.
     let sends: Vec<bool> = (0..30).map(|_| is_acknowledged(lab, &broker, "Warm", "meanwhile".to_owned())).collect();
     let (flush, lag) = (key_of(lab, "vm1", GROUP, "flushDiskType"), lab.instance("vm2", GROUP).unwrap().lag);
-    nft(vm1, "delete table ip slow");
+    vm1.nft("delete table ip slow");
     assert_eq!(sends[10..], [true; 20]);
     assert!(flush.as_deref() == Some("SYNC_FLUSH") && lag.is_some_and(|lag| lag.0 > 20 << 20), "{flush:?} {lag:?}");
     until(LONG, "the master waits for its slave again", || {

@@ -16,10 +16,14 @@ use crate::{
     two_faults::suite,
 };
 
-fn aged(lab: Lab) -> Lab {
+/// Lets retention run in every hour.
+pub fn with_retention(lab: Lab) -> Lab {
     let hours: Vec<String> = (0..24).map(|hour| format!("{hour:02}")).collect();
-    lab.with_key(&format!("mappedFileSizeCommitLog = 8388608\ndeleteWhen = \"{}\"", hours.join(";")))
-        .of_chosen_release()
+    lab.with_key(&format!("deleteWhen = \"{}\"", hours.join(";")))
+}
+
+fn aged(lab: Lab) -> Lab {
+    with_retention(lab).with_key("mappedFileSizeCommitLog = 8388608").of_chosen_release()
 }
 
 fn with_short_window(lab: Lab) -> Lab {

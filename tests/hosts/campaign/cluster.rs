@@ -2,6 +2,7 @@
 
 use super::faults;
 use crate::{
+    aged::with_retention,
     bench::{everywhere, write_by_hand},
     joining,
     lab::Lab,
@@ -32,6 +33,9 @@ pub struct Cluster {
     /// A released commit whose package runs in place of this tree's.
     pub release: Option<String>,
     pub has_small_files: bool,
+    /// With a past and an administrator, and on 5.x with timers whose window is 90 s.
+    pub is_aged: bool,
+    pub has_users: bool,
     /// With proxies, and with the timer wheel that their consumers need.
     pub has_proxies: bool,
     /// Hand-written units run the same JVMs, with RocketMQ's default flush and without an agent.
@@ -46,7 +50,7 @@ impl Cluster {
             "witness" => "`controller` on two hosts and a witness".to_owned(),
             mode => format!("`{mode}`"),
         };
-        format!("{mode}, RocketMQ {}", self.version)
+        format!("{mode}, RocketMQ {}{}", self.version, if self.is_aged { ", aged" } else { "" })
     }
 
     fn is_paired(&self) -> bool {
@@ -83,7 +87,8 @@ impl Cluster {
             (self.has_small_files, &[FullDisk]),
             (self.version != "5.5.0", &[Upgrade]),
             // A timer that was set by a clock which is an hour ahead would keep the run waiting.
-            (self.has_proxies, &[ClockStep]),
+            (self.has_proxies || self.is_aged, &[ClockStep]),
+            (!self.has_users, &[Users]),
         ];
         Shape {
             hosts: ["vm1", "vm2", "vm3"][..hosts].to_vec(),
@@ -111,10 +116,17 @@ impl Cluster {
             _ => lab,
         };
         lab = lab.with_sections("[rollout]\nrestart = \"auto\"\n");
+        if self.has_proxies || self.is_aged && self.version.starts_with('5') {
+            lab = lab.with_timers().with_key("timerRollWindowSlot = 90");
+        }
+        if self.is_aged {
+            lab = with_retention(lab);
+        }
+        if self.has_users {
+            lab = lab.with_access_control();
+        }
         if self.has_proxies {
-            lab = lab
-                .with_timers()
-                .with_sections("[proxy]\nheap = \"192M\"\njava_options = [\"-XX:TieredStopAtLevel=1\"]\n");
+            lab = lab.with_sections("[proxy]\nheap = \"192M\"\njava_options = [\"-XX:TieredStopAtLevel=1\"]\n");
         }
         if self.has_small_files {
             lab = lab.with_key(SMALL_FILES);

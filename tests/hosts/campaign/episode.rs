@@ -4,7 +4,9 @@ use super::{
     errands::{self, Errand},
     faults::{self, Faults},
     operator::Operator,
+    past::{Past, READ_ALL},
     proxied::ProxiedClients,
+    queues,
     recorder::{Recorder, end_of_master, ids, instances, items},
     terminal::{Terminal, look},
 };
@@ -12,7 +14,10 @@ use crate::{
     commit_logs::{Log, first_difference},
     lab::Lab,
     ledger::kind,
-    model::schedule::{Action, Step},
+    model::{
+        history::TENANTS,
+        schedule::{Action, Step},
+    },
     real::until,
     workload::{STALLED, Workload, set_aside},
 };
@@ -42,6 +47,7 @@ pub struct Run<'l> {
     recorder: Recorder,
     clients: Workload,
     proxied: Option<ProxiedClients>,
+    past: Option<Past>,
     faults: Faults,
     groups: Vec<&'static str>,
     operator: Operator,
@@ -52,8 +58,9 @@ pub struct Run<'l> {
 
 impl<'l> Run<'l> {
     /// Starts all clients. `units` is how the names of the brokers' units begin.
-    pub fn start(lab: &'l mut Lab, groups: &[&'static str], units: &'static str, seed: u64) -> Self {
+    pub fn start(lab: &'l mut Lab, groups: &[&'static str], units: &'static str, seed: u64, is_aged: bool) -> Self {
         let mut clients = Workload::paused(lab, "c");
+        let past = is_aged.then(|| Past::begin(lab, groups, &mut clients));
         ["one-way", "transactions", "orderly", "resume"].iter().for_each(|command| clients.tell(command));
         groups.iter().for_each(|group| clients.until_acknowledged_by(group, 400));
         let recorder = Recorder::new(&lab.dir.join("events"));
@@ -65,6 +72,7 @@ impl<'l> Run<'l> {
             recorder,
             clients,
             proxied,
+            past,
             faults,
             groups: groups.to_vec(),
             operator,
@@ -82,6 +90,9 @@ impl<'l> Run<'l> {
         if steps.len() == 1 {
             self.until_route_is_whole();
         }
+        if self.past.is_some() {
+            Past::fill_disks(self.lab);
+        }
         self.recorder.note("EPISODE");
         self.operator = Operator::default();
         let moments = steps.iter().enumerate().flat_map(|(at, it)| [(it.at, false, at), (it.at + it.lasts, true, at)]);
@@ -97,22 +108,27 @@ impl<'l> Run<'l> {
             let step = &steps[number];
             if !is_end && step.action == Action::Until {
                 began += self.until_stage(step);
-            } else if !is_end && self.begin(number, step) {
-                effective.insert(number);
+            } else if !is_end {
+                let before = Instant::now();
+                effective.extend(self.begin(number, step).then_some(number));
+                // The episode's time stands still while retention runs.
+                began += if step.action.is_routine() { before.elapsed() } else { Duration::ZERO };
             } else if is_end && effective.contains(&number) {
                 self.recorder.note(&format!("END {}", step.words()));
                 self.faults.end(self.lab, number);
             }
         }
         self.recorder.note("CALM");
-        let steps: Vec<&Step> = effective.into_iter().map(|number| &steps[number]).collect();
-        let outcome = self.recover(&steps);
+        let outcome = self.recover(&Vec::from_iter(effective.into_iter().map(|number| &steps[number])));
         self.recorder.note(&outcome.as_ref().map_or_else(|why| format!("STUCK {why}"), |()| "WHOLE".to_owned()));
         println!(
             "  {} s: {}",
             began.elapsed().as_secs(),
             outcome.as_ref().map_or_else(|why| why.as_str(), |()| "whole")
         );
+        if let (Ok(()), Some(past)) = (&outcome, &self.past) {
+            past.review(self.lab, &mut self.clients, &self.recorder, steps);
+        }
         outcome.is_ok()
     }
 
@@ -152,6 +168,10 @@ impl<'l> Run<'l> {
         }
         let took_effect = match step.action {
             Action::Attend => true,
+            chore if chore.is_routine() => {
+                self.proxied.iter_mut().filter(|_| chore == Action::Rest).for_each(|it| it.rest(step.lasts));
+                self.past.as_mut().unwrap().step(self.lab, &mut self.clients, step)
+            }
             fault if fault.is_fault() => self.faults.begin(self.lab, number, step),
             _ => {
                 let errand = errands::opening(self.lab, &self.recorder, step);
@@ -160,6 +180,9 @@ impl<'l> Run<'l> {
             }
         };
         println!("  {} {} {}{}", step.at, step.lasts, step.words(), if took_effect { "" } else { " (no effect)" });
+        if step.action == Action::SlowLink {
+            self.clients.tell("meanwhile grow");
+        }
         if took_effect {
             self.recorder.note_at(at, &format!("BEGIN {}", step.words()));
         }
@@ -256,6 +279,9 @@ impl<'l> Run<'l> {
             self.lab.vms.iter().for_each(|vm| println!("{}{}", look(vm, "status"), look(vm, "explain --all")));
         }
         if is_whole || self.is_by_hand() || self.can_read_masters() {
+            if is_whole && self.past.is_some() {
+                self.until_queues_agree();
+            }
             self.until_deliveries_end();
             if self.is_by_hand() {
                 // A master that has started empty cannot be read without the topics.
@@ -290,10 +316,25 @@ impl<'l> Run<'l> {
         has_masters && ["create", "audit"].iter().all(|command| self.clients.tell_once(command).is_ok())
     }
 
+    /// The agents find a difference within a minute or two, and restart the slaves in turn.
+    fn until_queues_agree(&mut self) {
+        let began = Instant::now();
+        loop {
+            let found = Vec::from_iter(self.groups.iter().flat_map(|group| queues::differences(self.lab, group)));
+            if found.is_empty() || began.elapsed() > RECOVERY {
+                return found.iter().for_each(|it| self.recorder.note(&format!("QUEUES {it}")));
+            }
+            sleep(100 * TICK);
+        }
+    }
+
     fn until_deliveries_end(&mut self) {
         let (mut left, mut progress) = (usize::MAX, Instant::now());
         while left > 0 && progress.elapsed() < STALLED {
             sleep(10 * TICK);
+            if self.past.is_some() && self.clients.ledger().undelivered().any(|it| TENANTS.contains(&kind(it))) {
+                let _ = self.clients.tell_once(READ_ALL);
+            }
             let is_promised = |body: &&String| !["oneway", "rollback"].contains(&kind(body));
             let now = self.clients.ledger().undelivered().filter(is_promised).count()
                 + self.proxied.as_ref().map_or(0, |_| ProxiedClients::undelivered(self.lab));

@@ -80,6 +80,14 @@ impl Faults {
             Action::Shutdown => succeeds(vm, &["systemctl", "poweroff", "--no-block"]),
             Action::Kill => self.signal(vm, target, "KILL"),
             Action::Freeze => self.signal(vm, target, "STOP"),
+            Action::Suspend => is_up && self.suspend(vm, "STOP", "down"),
+            Action::SlowLink => {
+                let limit = "tcp sport { 10912, 11912 } limit rate over 100 kbytes/second drop";
+                vm.nft(&format!(
+                    "table ip slow{number} {{ chain out {{ type filter hook output priority 0; {limit}; }}; }}"
+                ));
+                true
+            }
             Action::Partition | Action::OneWay | Action::Port => is_up && drop_packets(lab, number, step, "add"),
             Action::FullDisk => is_up && fill(vm, number, target.parse().unwrap()),
             Action::ReadOnlyDisk => is_up && vm.disk.fail(),
@@ -110,6 +118,8 @@ impl Faults {
                 }
                 cut_power(vm);
             }
+            Action::Suspend => drop(vm.is_on() && self.suspend(vm, "CONT", "up")),
+            Action::SlowLink => vm.nft(&format!("delete table ip slow{number}")),
             Action::Freeze => drop(self.signal(vm, &step.target, "CONT")),
             Action::Partition | Action::OneWay | Action::Port => drop(drop_packets(lab, number, &step, "delete")),
             Action::FullDisk => drop(fs::remove_file(vm.path(&format!("{DATA}/filler-{number}")))),
@@ -148,6 +158,12 @@ impl Faults {
     fn signal(&self, vm: &Vm, instance: &str, signal: &str) -> bool {
         let script = r#"pid=$(systemctl show --value -p MainPID "$0") && [ "$pid" -gt 0 ] && kill -s "$1" "$pid""#;
         succeeds(vm, &["sh", "-c", script, &format!("{}{instance}", self.units), signal])
+    }
+
+    fn suspend(&self, vm: &Vm, signal: &str, cable: &str) -> bool {
+        run("ip", &["link", "set", &vm.cable(), cable]);
+        let instances = ["agent", "broker-a", "broker-b", "namesrv", "controller", "proxy"];
+        instances.iter().filter(|it| self.signal(vm, it, signal)).count() > 0
     }
 
     fn empty_store(&self, vm: &Vm, group: &str) -> bool {

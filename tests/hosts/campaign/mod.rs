@@ -5,7 +5,9 @@ mod episode;
 mod errands;
 mod faults;
 mod operator;
+mod past;
 mod proxied;
+mod queues;
 mod recorder;
 mod terminal;
 
@@ -77,15 +79,26 @@ impl Campaign {
         let mode = mode.ok_or_else(|| format!("MODE is one of {}", MODES.join(", ")))?;
         let version =
             variable("VERSION").unwrap_or(if mode == "dledger" { "4.9.4" } else { "5.5.0" }.to_owned()).leak();
-        let [has_proxies, is_by_hand] = ["PROXIES", "BY_HAND"].map(|name| variable(name).is_some());
-        let (release, has_small_files) = (variable("RELEASE"), seed % 2 == 0);
-        let cluster = Cluster { mode, version, release, has_small_files, has_proxies, is_by_hand };
+        let [has_proxies, is_by_hand, is_young, has_users] =
+            ["PROXIES", "BY_HAND", "YOUNG", "ACL"].map(|name| variable(name).is_some());
+        let read = |path: String| fs::read_to_string(&path).map_err(|error| format!("{path}: {error}"))?.parse();
+        let script: Option<Schedule> = variable("SCHEDULE").map(read).transpose()?;
+        let is_aged = match &script {
+            Some(script) => script.0.iter().flatten().any(|it| it.action.is_routine()),
+            None => !is_young && !is_by_hand && !["single", "multi-master", "dledger"].contains(&mode),
+        };
+        let (release, has_small_files) = (variable("RELEASE"), is_aged || seed % 2 == 0);
+        let cluster = Cluster { mode, version, release, has_small_files, is_aged, has_users, has_proxies, is_by_hand };
+        if has_users && (has_proxies || !cluster.version.starts_with('5')) {
+            return Err("ACL needs RocketMQ 5.x, and no PROXIES".to_owned());
+        }
         if is_by_hand && !["2m-2s-sync", "2m-2s-async"].contains(&mode) {
             return Err("BY_HAND needs the mode 2m-2s-sync or 2m-2s-async".to_owned());
         }
         let shape = cluster.shape();
-        let mut schedule = match variable("SCHEDULE") {
-            Some(path) => fs::read_to_string(&path).map_err(|error| format!("{path}: {error}"))?.parse()?,
+        let mut schedule = match script {
+            Some(script) => script,
+            None if is_aged => shape.draw_aged(seed, ENDLESS),
             None => shape.draw(seed, ENDLESS),
         };
         let fits = |it: &Step| {
@@ -106,7 +119,7 @@ impl Campaign {
         fs::create_dir_all(folder).unwrap();
         let mut lab = self.cluster.bring_up();
         let units = if self.cluster.is_by_hand { "hand-" } else { "rocketmq-" };
-        let mut run = Run::start(&mut lab, &self.cluster.shape().groups, units, self.seed);
+        let mut run = Run::start(&mut lab, &self.cluster.shape().groups, units, self.seed, self.cluster.is_aged);
         let (began, mut done, mut is_whole) = (Instant::now(), Schedule::default(), true);
         for (steps, number) in schedule.0.iter().zip(1..) {
             // Under hand-written units, an emptied store would take the messages of the earlier episodes with it.
@@ -224,7 +237,7 @@ pub fn write_guarantees() -> ExitCode {
 /// The campaign's share of `make test`. Its hosts are not equipped for faults of the network and the clock.
 pub fn overlapping_faults_of_one_schedule_break_no_rule(lab: &mut Lab) {
     let schedule: Schedule = include_str!("quick.schedule").parse().unwrap();
-    let mut run = Run::start(lab, &GROUPS, "rocketmq-", 0);
+    let mut run = Run::start(lab, &GROUPS, "rocketmq-", 0, false);
     let is_whole = schedule.0.iter().all(|steps| run.episode(steps));
     let text = run.finish(is_whole);
     let history = History::parse(&text).unwrap();

@@ -43,6 +43,11 @@ impl ProxiedClients {
         writeln!(self.0.stdin.as_ref().unwrap(), "pause").unwrap();
     }
 
+    /// Stops the push consumer for some seconds.
+    pub fn rest(&mut self, seconds: u64) {
+        writeln!(self.0.stdin.as_ref().unwrap(), "{seconds}").unwrap();
+    }
+
     /// Returns the number of acknowledged messages that the consumer has not got.
     pub fn undelivered(lab: &Lab) -> usize {
         let log = fs::read_to_string(Self::log(lab)).unwrap();

@@ -4,7 +4,7 @@
 
 mod grpc;
 mod locks;
-mod users;
+pub mod users;
 
 use crate::{
     bring_up, joining,

@@ -13,10 +13,10 @@ use rocketmq_agent_domain::{
 };
 use std::time::Duration;
 
-const GROUP: &str = "broker-a";
+pub const GROUP: &str = "broker-a";
 const KEY: &str = "Tb5nXr8LkQ2vWm7ZsD4y";
 
-fn user(name: &str, disabled: bool) -> User {
+pub fn user(name: &str, disabled: bool) -> User {
     User::new(name, Some(&KEY.to_owned()), false, disabled)
 }
 
@@ -32,14 +32,14 @@ fn may_publish(name: &str) -> UserRights {
     UserRights::new(name, &[right])
 }
 
-fn admit(lab: &Lab, host: &str, name: &str) {
+pub fn admit(lab: &Lab, host: &str, name: &str) {
     let broker = lab.broker(host, GROUP);
     lab.wait(broker.create_user(&user(name, false))).unwrap();
     lab.wait(broker.grant(&may_publish(name))).unwrap();
 }
 
 /// Returns whether a member refuses a user's message; `None` if it says nothing of it.
-fn refuses(lab: &Lab, host: &str, name: &str) -> Option<bool> {
+pub fn refuses(lab: &Lab, host: &str, name: &str) -> Option<bool> {
     let client = Client::new(Duration::from_secs(3));
     client.sign_as(Some(Credential::new(name, KEY)));
     let broker = Broker::new(&client, lab.instance(host, GROUP).ok()?.address, Duration::from_secs(10));
