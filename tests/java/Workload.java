@@ -26,6 +26,7 @@
 //   audit                  reads all queues of the masters, and writes a line TOPIC BODY for each message to LOG.stored
 //   halves                 does the same for the half messages of transactions
 //   long-timers            adds the kind long, a timer of 120 s
+//   beat                   rolls back two transactions a second, also in a pause: an idle master of 5.5.0 would spin
 //   tenants A,B            runs these commands of Tenants.java, after all earlier ones
 //   meanwhile A,B          does the same without waiting for them. A failure drops the rest
 //   rest SECONDS           stops the consumer, and starts it after that time, without waiting for it
@@ -128,6 +129,7 @@ public final class Workload {
         String[] words = command.split(" ", 2);
         switch (words[0]) {
             case "long-timers": sender("long", 6); break;
+            case "beat": beat(); break;
             case "tenants": administer(words[1]).get(); break;
             case "meanwhile": administer(words[1]); break;
             case "rest": rests.execute(() -> rest(Long.parseLong(words[1]))); break;
@@ -172,6 +174,17 @@ public final class Workload {
                 pause = 5;
             }
         }
+    }
+
+    private void beat() {
+        Executors.newSingleThreadScheduledExecutor().scheduleWithFixedDelay(() -> {
+            try {
+                transactor.sendMessageInTransaction(new Message(MIXED, "rollback", "beat".getBytes(StandardCharsets.UTF_8)), 0);
+            } catch (Exception failed) {
+                // The other senders report an outage.
+                return;
+            }
+        }, 0, 500, TimeUnit.MILLISECONDS);
     }
 
     private void auditAll() throws Exception {

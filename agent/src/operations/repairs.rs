@@ -5,7 +5,11 @@ use crate::{
     admission::Admission,
     rollout::{ByHand, Order, Progress, Wanted},
 };
-use rocketmq_agent_domain::{admission::finding::QUEUES_DIFFER, health::report::HostReport, vocabulary::InstanceName};
+use rocketmq_agent_domain::{
+    admission::finding::QUEUES_DIFFER,
+    health::report::HostReport,
+    vocabulary::{Cause, InstanceName},
+};
 use std::{
     collections::BTreeMap,
     sync::Arc,
@@ -27,19 +31,19 @@ pub(super) async fn run(
     admission: Arc<Admission>,
     mut reports: watch::Receiver<Option<Arc<HostReport>>>,
 ) {
-    let mut restarts = BTreeMap::<InstanceName, (String, Instant)>::new();
+    let mut restarts = BTreeMap::<InstanceName, (Cause, Instant)>::new();
     while reports.changed().await.is_ok() {
         let Some(report) = reports.borrow_and_update().clone() else { continue };
         let due = report.instances.iter().find_map(|it| {
-            let topics = it.warnings.iter().find(|it| QUEUES_DIFFER.is(it))?.values.get("topics")?.to_string();
-            let is_new = restarts.get(&it.instance).is_none_or(|(last, at)| *last != topics || at.elapsed() >= AGAIN);
-            is_new.then_some((&it.instance, topics))
+            let found = it.warnings.iter().find(|it| QUEUES_DIFFER.is(it))?;
+            let is_new = restarts.get(&it.instance).is_none_or(|(last, at)| last != found || at.elapsed() >= AGAIN);
+            is_new.then_some((&it.instance, found, found.values.get("topics")?))
         });
-        let Some((name, topics)) = due else { continue };
+        let Some((name, found, topics)) = due else { continue };
         match admission.revoke(name) {
             Ok(()) if restart(&orders, name).await => {
                 info!(instance = %name, "{name} was restarted to repair its queues of {topics}");
-                restarts.insert(name.clone(), (topics, Instant::now()));
+                restarts.insert(name.clone(), (found.clone(), Instant::now()));
             }
             Ok(()) => {}
             Err(error) => warn!(instance = %name, "{name}: {:#}", anyhow::Error::from(error)),

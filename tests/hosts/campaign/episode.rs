@@ -62,6 +62,7 @@ impl<'l> Run<'l> {
         let mut clients = Workload::paused(lab, "c");
         let past = is_aged.then(|| Past::begin(lab, groups, &mut clients));
         ["one-way", "transactions", "orderly", "resume"].iter().for_each(|command| clients.tell(command));
+        past.iter().for_each(|_| clients.tell("beat"));
         groups.iter().for_each(|group| clients.until_acknowledged_by(group, 400));
         let recorder = Recorder::new(&lab.dir.join("events"));
         lab.vms.iter().for_each(|vm| recorder.watch(vm.name, vm.address));

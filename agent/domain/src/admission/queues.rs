@@ -174,8 +174,15 @@ pub fn warnings(all: &[Difference], group: &str) -> Vec<Cause> {
         let topics = Vec::from_iter(topics.collect::<BTreeSet<_>>());
         let (named, more) = topics.split_at(topics.len().min(NAMED));
         let (named, more) = (named.join(", "), Some(more.len()).filter(|more| *more > 0));
-        let values =
-            [("topics", Some(&named as _)), ("more", more.as_ref().map(|it| it as _)), ("instance", Some(&group as _))];
+        // Where the newest of these queues began in the log. It tells a topic that was made once more from a failed repair.
+        let origin =
+            all.iter().filter(|it| it.master.offsets.start == 0).filter_map(|it| Some(it.master.places?.0)).max();
+        let values = [
+            ("topics", Some(&named as _)),
+            ("more", more.as_ref().map(|it| it as _)),
+            ("instance", Some(&group as _)),
+            ("origin", origin.as_ref().map(|it| it as _)),
+        ];
         (!topics.is_empty()).then(|| finding.with_known(&values))
     };
     [(finding::QUEUES_DIFFER, false), (finding::QUEUES_IN_DOUBT, true)].into_iter().filter_map(warning).collect()
@@ -209,6 +216,16 @@ mod tests {
     fn a_member_keeps_the_first_entries_that_its_master_lacks() {
         let master = Span { lacks_head: true, ..span(50..90, Some((500, 900))) };
         assert_eq!(kind(&span(0..90, Some((0, 900))), &master), Some(Kind::InDoubt));
+    }
+
+    #[test]
+    fn a_topic_that_is_made_once_more_is_a_new_difference_and_one_that_grows_is_not() {
+        let survey = |span| Survey::from([("T".to_owned(), [(0, span)].into())]);
+        let of = |end, places| {
+            warnings(&differences(&survey(span(0..99, Some((0, 900)))), &survey(span(0..end, Some(places)))), "a")
+        };
+        assert_eq!(of(5, (400, 500)), of(9, (400, 900)));
+        assert_ne!(of(5, (400, 500)), of(5, (800, 900)));
     }
 
     #[test]
