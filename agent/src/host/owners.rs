@@ -50,11 +50,15 @@ impl std::fmt::Display for Strangers {
 }
 
 /// Finds entries at and below `root` that do not belong to the account. `None` if there are none, or if `root` is
-/// missing.
+/// missing. Of a tree that is too large it judges a part: no size may keep a broker down.
 ///
 /// # Errors
-/// A folder cannot be read, or there are too many entries.
+/// A folder cannot be read.
 pub fn strangers(root: &Path, account: Account) -> io::Result<Option<Strangers>> {
+    strangers_within(root, account, LOOK)
+}
+
+fn strangers_within(root: &Path, account: Account, time: Duration) -> io::Result<Option<Strangers>> {
     let Some(folder) = untrusted::if_there(untrusted::folder(root))? else { return Ok(None) };
     let mut found: Option<Strangers> = None;
     let mut see = |path: PathBuf, uid: u32| {
@@ -65,7 +69,7 @@ pub fn strangers(root: &Path, account: Account) -> io::Result<Option<Strangers>>
     if own != account.uid {
         see(root.to_owned(), own);
     }
-    let walked = untrusted::walk(&folder, Budget::new(LOOK), |entry| {
+    let walked = untrusted::walk(&folder, Budget::new(time), |entry| {
         if entry.stat.st_uid != account.uid && !is_console(&entry.path) {
             see(root.join(&entry.path), entry.stat.st_uid);
         }
@@ -74,6 +78,7 @@ pub fn strangers(root: &Path, account: Account) -> io::Result<Option<Strangers>>
     match walked {
         // A process that runs as the account may not enter another owner's folder.
         Err(error) if error.kind() == io::ErrorKind::PermissionDenied && found.is_some() => Ok(found),
+        Err(error) if error.kind() == io::ErrorKind::TimedOut => Ok(found),
         Err(error) => Err(error),
         Ok(()) => Ok(found),
     }
@@ -140,6 +145,15 @@ mod tests {
         fs,
         os::unix::fs::{MetadataExt, symlink},
     };
+
+    #[test]
+    fn a_store_that_takes_too_long_to_list_is_judged_by_a_part() {
+        let (store, uid) = (tempfile::tempdir().unwrap(), rustix::process::geteuid().as_raw());
+        (0..200).for_each(|number| std::fs::create_dir(store.path().join(number.to_string())).unwrap());
+        let count =
+            |uid| strangers_within(store.path(), Account { uid, gid: uid }, Duration::ZERO).unwrap().map(|it| it.count);
+        assert_eq!([count(uid), count(uid + 1)], [None, Some(64)]);
+    }
 
     #[test]
     fn strangers_are_counted_through_all_folders_and_no_link_is_followed() {

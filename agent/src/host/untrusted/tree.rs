@@ -39,7 +39,10 @@ impl Budget {
     fn spend(&mut self) -> io::Result<()> {
         self.entries = self.entries.saturating_sub(1);
         match self.entries {
-            0 => Err(io::Error::other(text!("it has too many files to check", "它的文件太多，无法检查"))),
+            0 => Err(io::Error::new(
+                io::ErrorKind::TimedOut,
+                text!("it has too many files to check", "它的文件太多，无法检查"),
+            )),
             left if left % 64 == 0 && Instant::now() > self.until => {
                 Err(io::Error::new(io::ErrorKind::TimedOut, text!("checking it takes too long", "检查它用时太长")))
             }
