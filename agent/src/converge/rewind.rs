@@ -7,6 +7,7 @@ use crate::{
     rocketmq::remoting::{Broker, RemotingError},
     store::{commit_log::LocalLog, rewind},
 };
+use futures_util::{StreamExt, stream};
 use rocketmq_agent_domain::{
     admission::{
         offsets::Offsets,
@@ -29,6 +30,9 @@ const TIMEOUT: Duration = Duration::from_secs(5);
 const LOOK: Duration = Duration::from_secs(1);
 /// How long an order lasts once the master answers. Clients ask for routes every 30 s, and send a heartbeat as often.
 const WINDOW: Duration = Duration::from_secs(120);
+
+/// So many requests wait for their answers together. The master refuses sends until all are done.
+const AT_ONCE: usize = 16;
 
 /// The progress of one order on one process.
 struct Run {
@@ -137,8 +141,13 @@ impl Run {
         self.find_forks(master, order.fork, &due).await?;
         let (resets, mut next) = (order.resets(&due, &self.forks), Rewind { is_applied: true, ..order.clone() });
         self.first.get_or_insert_with(|| present.clone());
-        for resets in resets.chunk_by(|one, other| (&one.topic, &one.group) == (&other.topic, &other.group)) {
-            if reset(&master.broker, master.resets_itself, resets, order.at).await? {
+        let (broker, resets_itself, at) = (&master.broker, master.resets_itself, order.at);
+        let entries = resets.chunk_by(|one, other| (&one.topic, &one.group) == (&other.topic, &other.group));
+        let requests =
+            Vec::from_iter(entries.map(|all| async move { (all, reset(broker, resets_itself, all, at).await) }));
+        let mut answers = stream::iter(requests).buffer_unordered(AT_ONCE);
+        while let Some((resets, follows)) = answers.next().await {
+            if follows? {
                 self.done.extend(resets.iter().map(|reset| (reset.entry(), reset.queue)));
             }
         }
@@ -203,12 +212,15 @@ impl Run {
 
     /// Finds where queues stood at the fork: at their first message behind it, or else at their end.
     async fn find_forks(&mut self, master: &Master<'_>, fork: u64, due: &Offsets) -> anyhow::Result<()> {
-        let mut ends = QueueForks::new();
-        for (topic, _, queue, _) in queues(due) {
-            let key = (topic.to_owned(), queue);
-            if !self.forks.contains_key(&key) && !ends.contains_key(&key) {
-                ends.insert(key, master.broker.max_offset(topic, queue).await?);
-            }
+        let mut unknown: BTreeSet<_> = queues(due).map(|(topic, _, queue, _)| (topic.to_owned(), queue)).collect();
+        unknown.retain(|key| !self.forks.contains_key(key));
+        let broker = &master.broker;
+        let end = |key: (String, u32)| async move { broker.max_offset(&key.0, key.1).await.map(|end| (key, end)) };
+        let (mut answers, mut ends, mut result) =
+            (stream::iter(unknown).map(end).buffer_unordered(AT_ONCE), QueueForks::new(), Ok(()));
+        // What was found before a timeout stays.
+        while let Some(answer) = answers.next().await.filter(|_| result.is_ok()) {
+            result = answer.map(|(key, end)| _ = ends.insert(key, end));
         }
         if !ends.is_empty() {
             // Read the log after the ends, so that it has every message that they count.
@@ -218,7 +230,7 @@ impl Run {
                 (key, fork)
             }));
         }
-        Ok(())
+        Ok(result?)
     }
 }
 
