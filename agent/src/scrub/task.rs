@@ -44,6 +44,8 @@ struct Watch {
     pid: Option<u32>,
     /// The end of what has a checksum.
     recorded: Option<u64>,
+    /// What the log has gained since the last look.
+    growth: u64,
     listed: Option<Instant>,
     failed: Option<Instant>,
     /// Where the pass continues. The record has only the start of that file.
@@ -151,7 +153,7 @@ impl Watch {
         if from < end {
             sums.record(&log, from..end).await?;
         }
-        self.recorded = Some(end);
+        (self.recorded, self.growth) = (Some(end), end - from);
         Ok(true)
     }
 
@@ -163,10 +165,12 @@ impl Watch {
         }
         let Some(position) = scrubber.record().position else { return Ok(()) };
         let (mut outcome, mut cursor) = (Outcome::default(), self.cursor.or(Some(Cursor::new(position))));
-        while let Some(from) = cursor.filter(|_| outcome.checked < AT_ONCE) {
-            let before = outcome.checked;
+        // It reads as much as was written on top of its own pace, or it would never reach the end of a busy log.
+        let growth = std::mem::take(&mut self.growth);
+        while let Some(from) = cursor.filter(|_| outcome.checked < AT_ONCE + growth) {
+            let before = outcome.checked.max(growth);
             cursor = scrubber.step(from, &mut outcome).await?;
-            sleep(Duration::from_millis((outcome.checked - before) * 1000 / A_SECOND)).await;
+            sleep(Duration::from_millis(outcome.checked.saturating_sub(before) * 1000 / A_SECOND)).await;
         }
         scrubber.tell(&outcome.elsewhere).await;
         self.cursor = cursor;
