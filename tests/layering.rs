@@ -180,6 +180,24 @@ fn the_probe_writes_no_note_and_orders_no_other_host() {
     assert!(writers.contains(&"converge".to_owned()) && !writers.contains(&"probe".to_owned()), "{writers:?}");
 }
 
+/// RocketMQ's account can come to own any folder but the kernel's.
+#[test]
+fn only_untrusted_opens_by_path() {
+    let opens = "fs::read( fs::read) fs::read_to_string fs::read_dir .read_dir( fs::write fs::copy fs::open( File::open File::create \
+                 File::options OpenOptions::new";
+    let is_exempt = |path: &Path| {
+        ["/tests", "/incidents", "/untrusted/"]
+            .iter()
+            .any(|it| path.strip_prefix(root()).unwrap().to_string_lossy().contains(it))
+    };
+    for path in sources(&root().join("agent/src")).iter().filter(|it| !is_exempt(it)) {
+        for line in without_tests(&fs::read_to_string(path).unwrap()).lines() {
+            let is_the_kernels = ["\"/proc", "\"/sys", "\"/dev"].iter().any(|it| line.contains(it));
+            assert!(is_the_kernels || !opens.split(' ').any(|it| line.contains(it)), "{}: {line}", path.display());
+        }
+    }
+}
+
 /// Returns the agent's rooms whose code has one of these texts.
 fn rooms_with(texts: &[&str]) -> Vec<String> {
     let (src, mut rooms) = (root().join("agent/src"), BTreeSet::new());

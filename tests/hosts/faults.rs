@@ -14,7 +14,7 @@ fn until_said(lab: &Lab, host: &str, words: &str) {
     let vm = lab.vms.iter().find(|vm| vm.name == host).unwrap();
     let places: [(&str, &dyn Fn() -> String); 3] = [
         ("/readyz?verbose", &|| lab.get(host, "/readyz?verbose").map_or_else(|error| error, |(_, text)| text)),
-        ("status", &|| vm::text(&vm.exec(&["rocketmq-agent", "status"]))),
+        ("status", &|| vm::text(&vm.exec(&["rocketmq-agent", "status", "--wide"]))),
         ("the journal", &|| vm.journal("rocketmq-agent", 200)),
     ];
     for (place, read) in places {

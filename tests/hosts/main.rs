@@ -63,6 +63,7 @@ mod soak;
 mod stores;
 mod switchover;
 mod timers;
+mod truth;
 mod tutorials;
 mod two_faults;
 mod upgraded;
@@ -163,6 +164,7 @@ fn more() -> Vec<Suite<Lab>> {
         aged::of_timers,
         patching::suites,
         clients::suites,
+        truth::suites,
         voters::suites,
         failover::suites,
         incident::suites,

@@ -7,4 +7,4 @@ cargo test --no-run --test hosts
 if [[ $EUID -eq 0 ]]; then
     exec cargo test --test hosts -- "$@"
 fi
-exec sudo -n --preserve-env=PATH,MINUTES,MODE,VERSION,SCHEDULE,RATE,PROXIES,YOUNG,ACL,BY_HAND,RELEASE,SHRINK,SOAK,SEED,KEEP,OLD_ROOT,BESIDE,IDLE_SECONDS,ROUNDS,KILLS,HOME,CARGO_HOME,RUSTUP_HOME cargo test --test hosts -- "$@"
+exec sudo -n --preserve-env=PATH,MINUTES,MODE,VERSION,SCHEDULE,RATE,PROXIES,YOUNG,ACL,BY_HAND,RELEASE,SHRINK,SOAK,SEED,KEEP,OLD_ROOT,BESIDE,IDLE_SECONDS,ROUNDS,KEYS,KILLS,HOME,CARGO_HOME,RUSTUP_HOME cargo test --test hosts -- "$@"

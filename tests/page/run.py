@@ -27,6 +27,7 @@ SCENES = [
     ("crash-loop", scenes.recorded("crash-loop"), "?lang=zh", "1300,1200", False),
     ("stopped-agent", scenes.recorded("stopped-agent"), "", "1300,1000", False),
     ("consumer", scenes.recorded("stuck-consumer"), "", "1300,1200", False),
+    ("clients", scenes.clients, "", "1300,1300", False),
     ("blocked", scenes.recorded("blocked-replication"), "", "1300,1300", False),
     ("tail", scenes.recorded("lost-host-and-tail"), "", "1300,1100", False),
     ("store", scenes.recorded("lost-host-and-store"), "", "1300,1100", False),

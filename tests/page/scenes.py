@@ -85,6 +85,14 @@ def cluster(hosts):
     return report
 
 
+def clients(now: int) -> dict[str, Any]:
+    """A report of the suite `truth`, with topics and consumer groups that have a problem."""
+    report: dict[str, Any] = json.loads((ROOT / "tests/fixtures/status/clients.json").read_text())
+    for view in report["hosts"]:
+        view["report"]["at"] = now
+    return report
+
+
 def healthy(now):
     hosts = pair(now, "vm1", "vm2", ["broker-a", "broker-b"]) + [host(now, "vm3", 3, [])]
     hosts[0]["report"]["events"] = [

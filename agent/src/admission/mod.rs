@@ -26,6 +26,7 @@ use crate::{
         inventory::Inventory,
         settings::{Settings, SupervisorKind},
     },
+    host::untrusted::paths,
     host::{
         accounts::{self, Account},
         clock,
@@ -334,7 +335,7 @@ const PLACE: &str = ".place";
 
 fn read<T: DeserializeOwned>(path: &Path) -> Option<T> {
     // An unreadable file is no permit.
-    serde_json::from_slice(&fs::read(path).ok()?).ok()
+    serde_json::from_slice(&paths::read(path).ok()?).ok()
 }
 
 impl Gate for Admission {

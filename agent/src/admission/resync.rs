@@ -4,6 +4,7 @@
 
 use super::{Admission, read, seeker::Seeker};
 use crate::{
+    host::untrusted::paths,
     host::{
         clock,
         files::{self, FileError},
@@ -180,7 +181,7 @@ impl Admission {
     pub fn resync(&self, name: &InstanceName, gives_up_from: Option<u64>) -> Result<ResyncOrder, FileError> {
         let path = self.path(name, ORDER);
         self.write(&path, &gives_up_from)?;
-        let locked = File::open(&path).and_then(|file| file.lock().map(|()| ResyncOrder(file)));
+        let locked = paths::open(&path).and_then(|file| file.lock().map(|()| ResyncOrder(file)));
         locked.map_err(files::failed(files::Doing::Write, &path))
     }
 
@@ -194,7 +195,7 @@ impl Admission {
     /// Returns whether a slave is to be resynced at its next start. Until then it has no permit.
     pub(super) fn is_to_resync(&self, name: &InstanceName) -> bool {
         let is_locked = |order: File| matches!(order.try_lock_shared(), Err(TryLockError::WouldBlock));
-        self.is_resyncing(name) || File::open(self.path(name, ORDER)).is_ok_and(is_locked)
+        self.is_resyncing(name) || paths::open(self.path(name, ORDER)).is_ok_and(is_locked)
     }
 
     /// Records that a resync has begun. Returns the name of the folder for what it sets aside.

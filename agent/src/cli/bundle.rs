@@ -5,11 +5,12 @@ use super::{exit_code, language::say, running};
 use crate::{
     config::settings::Settings,
     host::clock,
+    host::untrusted::paths,
     rocketmq::distribution::{self, DistributionSource},
 };
 use anyhow::{Context, bail};
 use rocketmq_agent_domain::vocabulary::Size;
-use std::{fs::File, path::PathBuf, process::ExitCode};
+use std::{path::PathBuf, process::ExitCode};
 use tar::{Builder, Header};
 
 /// The folder that the file unpacks to.
@@ -38,8 +39,10 @@ impl Bundle {
         };
         let parts = [("packages", self.packages), ("release", vec![release]), ("jars", self.jars)];
         let parts = parts.into_iter().chain([("java", self.java)]);
+        let length = parts.clone().flat_map(|(_, paths)| paths).filter_map(|it| Some(it.metadata().ok()?.len())).sum();
+        super::archive_room::check(&settings, &self.output, rocketmq_agent_domain::vocabulary::Size(length))?;
         let output = self.output.display();
-        let file = File::options().write(true).create_new(true).open(&self.output);
+        let file = paths::create_new(&self.output, 0o666);
         let mut tar = Builder::new(file.with_context(|| text!("cannot create {output}", "无法创建 {output}"))?);
         let mut sums = String::new();
         for (folder, path) in parts.flat_map(|(folder, paths)| paths.into_iter().map(move |path| (folder, path))) {
@@ -47,9 +50,11 @@ impl Bundle {
             let name = path.file_name().with_context(failed)?.to_string_lossy();
             sums += &format!(
                 "{}  {folder}/{name}\n",
-                File::open(&path).and_then(distribution::sha256).with_context(failed)?
+                paths::open(&path).and_then(distribution::sha256).with_context(failed)?
             );
-            tar.append_path_with_name(&path, format!("{FOLDER}/{folder}/{name}")).with_context(failed)?;
+            paths::open(&path)
+                .and_then(|mut file| tar.append_file(format!("{FOLDER}/{folder}/{name}"), &mut file))
+                .with_context(failed)?;
         }
         for (name, text, mode) in [("SHA256SUMS", sums.as_str(), 0o644), ("install.sh", INSTALL, 0o755)] {
             let mut header = Header::new_gnu();

@@ -5,34 +5,28 @@ use super::{
     duration::duration,
     exit_code,
     language::complain,
-    running,
-    status::{self, screen::Screen},
+    status::screen::Screen,
+    vantage::{Outside, Vantage},
 };
-use crate::{
-    config::{cluster::Cluster, settings::Settings},
-    probe::consumers::Survey,
-    rocketmq::{
-        acl,
-        remoting::{Broker, Client, NameServer},
-    },
-};
-use anyhow::{Context, bail};
+use crate::{config::settings::Settings, probe::survey::Survey};
 use comfy_table::{Table, presets};
-use futures_util::future::{join, join_all, select_ok};
+use futures_util::future::join_all;
 use rocketmq_agent_domain::{
-    desired::{namesrv_addresses, proxy_addresses},
-    health::consumers::{Backlog, merged, sort},
+    health::{
+        consumers::{Backlog, merged, sort},
+        finding::{QUEUES_UNREAD, SAME_CLIENT_ID, SUBSCRIPTIONS_DIFFER},
+    },
     language::Text,
-    vocabulary::{self, BrokerName, Line},
+    vocabulary::{self, Line},
 };
 use serde_json::json;
 use std::{
+    collections::BTreeSet,
     io::{self, IsTerminal, Write},
     process::ExitCode,
     time::Duration,
 };
 
-const TIMEOUT: Duration = Duration::from_secs(5);
 const WATCH_EVERY: Duration = Duration::from_secs(5);
 
 #[derive(Debug, clap::Args)]
@@ -43,28 +37,65 @@ pub(super) struct Consumers {
     watch: bool,
     #[arg(long, help = help!("Print it as JSON", "以 JSON 输出"))]
     json: bool,
+    #[command(flatten)]
+    pub outside: Outside,
 }
 
 /// The backlogs of the cluster, and the broker groups that they lack.
-struct Found {
-    backlogs: Vec<Backlog>,
-    uncounted: Vec<(BrokerName, Line)>,
+pub(super) struct Found {
+    pub backlogs: Vec<Backlog>,
+    pub uncounted: Vec<(Line, Line)>,
+}
+
+/// Counts for these consumer groups, or for all. `is_by_name`: a person has named them.
+pub(super) async fn count(
+    Vantage { atlas, groups, proxies, declared, report, .. }: &Vantage,
+    only: &[String],
+    is_by_name: bool,
+) -> Found {
+    let of_group = async |group: &String| {
+        let mut why = text!("no NameServer lists it", "NameServer 里没有它");
+        // The master comes first. Without it, consumers read from a slave and commit there.
+        for broker in atlas.members(group) {
+            match Survey::new(is_by_name)
+                .through(&atlas.client, proxies)
+                .beside(atlas.others(group))
+                .of(&broker, only, declared)
+                .await
+            {
+                Ok(backlogs) => return Ok(backlogs),
+                Err(error) if error.is_answer() => return Err((group.into(), Text::of(&error).into())),
+                Err(error) => why = Text::of(&error),
+            }
+        }
+        Err((group.into(), why.into()))
+    };
+    let answers = join_all(groups.iter().map(of_group)).await;
+    let uncounted = answers.iter().filter_map(|it| it.as_ref().err().cloned()).collect();
+    let mut backlogs = merged(answers.into_iter().flatten().flatten());
+    let watched = report.iter().flat_map(|report| report.hosts.iter().filter_map(|view| report.of_host(&view.host)));
+    let watched = merged(watched.flat_map(|host| &host.instances).flat_map(|it| it.backlogs.clone()));
+    for it in backlogs.iter_mut().filter(|it| it.lag > 0) {
+        let same = watched.iter().find(|other| (&other.group, &other.topic) == (&it.group, &it.topic));
+        it.stuck_since = same.and_then(|other| other.stuck_since);
+        it.absent_since = same.and_then(|other| other.absent_since).filter(|_| it.consumers == Some(0));
+    }
+    sort(&mut backlogs);
+    Found { backlogs, uncounted }
 }
 
 impl Consumers {
     pub(super) async fn run(self, settings: Settings) -> anyhow::Result<ExitCode> {
-        let cluster = running::cluster(None, &settings)?;
-        let client = acl::client(&cluster.topology, &cluster.placement, TIMEOUT)?;
         let mut out = io::stdout();
         if !self.watch {
-            let found = self.look(&cluster, &client, &settings).await?;
+            let found = self.look(&settings).await?;
             write!(out, "{}", self.shown(&found))?;
             found.uncounted.iter().for_each(|it| complain(uncounted(it)));
             return Ok(exit_code::code(if found.uncounted.is_empty() { exit_code::OK } else { exit_code::FAILED }));
         }
         let mut screen = out.is_terminal().then(Screen::default);
         loop {
-            let text = match self.look(&cluster, &client, &settings).await {
+            let text = match self.look(&settings).await {
                 Ok(found) if self.json => self.shown(&found),
                 Ok(found) => found
                     .uncounted
@@ -83,49 +114,13 @@ impl Consumers {
         }
     }
 
-    async fn look(&self, cluster: &Cluster, client: &Client, settings: &Settings) -> anyhow::Result<Found> {
-        let namesrvs = namesrv_addresses(&cluster.topology, &cluster.placement, |host| host.address);
-        let none = text!("no NameServer answers", "没有 NameServer 回答");
-        if namesrvs.is_empty() {
-            bail!(none);
-        }
-        let ask = |address| {
-            Box::pin(async move { NameServer::new(client, format!("{address}"), TIMEOUT).cluster_info().await })
-        };
-        let routes = select_ok(namesrvs.into_iter().map(ask)).await.context(none)?.0;
-        let (declared, proxies) = (&cluster.topology.declared, proxy_addresses(&cluster.topology, &cluster.placement));
-        let of_group = async |group: BrokerName| {
-            let mut why = text!("no NameServer lists it", "NameServer 里没有它").into();
-            // The master comes first. Without it, consumers read from a slave and commit there.
-            for address in routes.groups.get(group.as_str()).into_iter().flat_map(|it| it.addresses.values()) {
-                let broker = Broker::new(client, address, TIMEOUT);
-                match Survey::default().through(client, &proxies).of(&broker, &self.groups, declared).await {
-                    Ok(backlogs) => return Ok(backlogs),
-                    Err(error) if error.is_answer() => return Err((group, Text::of(&error).into())),
-                    Err(error) => why = Text::of(&error).into(),
-                }
-            }
-            Err((group, why))
-        };
-        let groups = cluster.placement.group_names().into_iter().map(|group| of_group(group.clone()));
-        let (answers, report) = join(join_all(groups), status::of_agent(status::own_agent(settings))).await;
-        let uncounted = answers.iter().filter_map(|it| it.as_ref().err().cloned()).collect();
-        let mut backlogs = merged(answers.into_iter().flatten().flatten());
-        let watched =
-            report.iter().flat_map(|report| report.hosts.iter().filter_map(|view| report.of_host(&view.host)));
-        let watched = merged(watched.flat_map(|host| &host.instances).flat_map(|it| it.backlogs.clone()));
-        for it in backlogs.iter_mut().filter(|it| it.lag > 0) {
-            let same = watched.iter().find(|other| (&other.group, &other.topic) == (&it.group, &it.topic));
-            it.stuck_since = same.and_then(|other| other.stuck_since);
-            it.absent_since = same.and_then(|other| other.absent_since).filter(|_| it.consumers == Some(0));
-        }
-        sort(&mut backlogs);
-        Ok(Found { backlogs, uncounted })
+    async fn look(&self, settings: &Settings) -> anyhow::Result<Found> {
+        Ok(count(&self.outside.vantage(settings, None).await?, &self.groups, !self.groups.is_empty()).await)
     }
 
     fn shown(&self, Found { backlogs, uncounted }: &Found) -> String {
         if !self.json {
-            return table(backlogs);
+            return table(backlogs) + &causes(backlogs);
         }
         let with_state = |it: &Backlog| {
             let mut row = json!(it);
@@ -138,11 +133,20 @@ impl Consumers {
     }
 }
 
-fn uncounted((group, why): &(BrokerName, Line)) -> Text {
+/// Returns a line for each group that cannot get all its messages, with the members at fault.
+fn causes(backlogs: &[Backlog]) -> String {
+    let mut named = BTreeSet::new();
+    let all = [SUBSCRIPTIONS_DIFFER, SAME_CLIENT_ID, QUEUES_UNREAD].into_iter();
+    let all = all.flat_map(|found| backlogs.iter().filter(move |it| it.has(&found)).map(move |it| (found, it)));
+    let first = all.filter(|(found, it)| named.insert((found.id, &it.group)));
+    first.map(|(found, it)| format!("! {}\n", it.cause(&found, 0).what)).collect()
+}
+
+pub(super) fn uncounted((group, why): &(Line, Line)) -> Text {
     text!("the messages on {group} are not counted: {why}", "{group} 上的消息没有统计在内：{why}")
 }
 
-fn table(backlogs: &[Backlog]) -> String {
+pub(super) fn table(backlogs: &[Backlog]) -> String {
     if backlogs.is_empty() {
         return text!("no such consumer group has committed an offset\n", "没有这样的消费组提交过消费进度\n").into();
     }

@@ -1,16 +1,21 @@
 //! `explain`: describes current problems and the next steps, in sentences. Or explains an id, which needs no agent.
 
+mod clients;
+
 use super::{
     duration::{duration, so_long},
-    exit_code, status,
+    exit_code,
+    status::{self, outside::Picture},
+    vantage::Outside,
 };
 use crate::{config::settings::Settings, doctor::CHECKS, host::clock};
-use anyhow::bail;
+use anyhow::{anyhow, bail};
 use rocketmq_agent_domain::{
     explain::{
         self, Point, Portrait, Weight,
         brief::{Brief, headline},
         causes::{Problem, causes},
+        complaint::Complaint,
         meaning::{self, Meaning},
     },
     health::{advice::named, cluster::ClusterReport, report::State, service::Service, verdict::Verdict},
@@ -27,7 +32,7 @@ use std::{
 
 #[derive(Debug, clap::Args)]
 pub(super) struct Explain {
-    #[arg(value_name = "INSTANCE|ID", help = help!("An instance, or the id of a reason, a rule or a doctor check [default: all current problems]", "实例，或者原因、规则、检查项的标识 [默认：当前的所有问题]"))]
+    #[arg(value_name = "NAME|ERROR", help = help!("An instance, a topic, a consumer group, a client's error in quotes, or the id of a reason, a rule or a doctor check [default: all current problems]", "实例、主题、消费组、加引号的客户端错误，或者原因、规则、检查项的标识 [默认：当前的所有问题]"))]
     about: Option<String>,
     #[arg(long, conflicts_with = "about", help = help!("List every finding with its details, not only the causes", "列出每一项发现及其细节，而不只是原因"))]
     all: bool,
@@ -35,8 +40,10 @@ pub(super) struct Explain {
     json: bool,
     #[arg(long, conflicts_with = "about", help = help!("Return the state of the cluster as exit status: 0 ok, 1 degraded or unknown, 2 down", "以退出状态返回集群的状态：0 正常，1 降级或未知，2 不可用"))]
     exit_code: bool,
-    #[arg(long, value_name = "ADDRESS", value_parser = crate::config::addresses::agent, help = help!("Ask this agent instead of this host's, such as 10.0.0.2:9877", "询问这个 agent，而不是这台主机的，例如 10.0.0.2:9877"))]
+    #[arg(long, conflicts_with = "namesrv", value_name = "ADDRESS", value_parser = crate::config::addresses::agent, help = help!("Ask this agent instead of this host's, such as 10.0.0.2:9877", "询问这个 agent，而不是这台主机的，例如 10.0.0.2:9877"))]
     agent: Option<SocketAddr>,
+    #[command(flatten)]
+    pub outside: Outside,
 }
 
 impl Explain {
@@ -49,8 +56,11 @@ impl Explain {
             }
             return Ok(exit_code::code(exit_code::OK));
         }
+        if self.outside.namesrv.is_some() {
+            return self.without_agent(&settings).await;
+        }
         let report = status::of_agent(self.agent.unwrap_or_else(|| status::own_agent(&settings))).await?;
-        let Some(name) = self.about else {
+        let Some(name) = self.about.clone() else {
             match self.json {
                 true => writeln!(out, "{}", serde_json::to_string_pretty(&of_all(&report))?)?,
                 false if self.all => write!(out, "{}", everything(&report))?,
@@ -61,13 +71,50 @@ impl Explain {
         };
         let portraits = explain::instance(&report, &name);
         if portraits.is_empty() {
-            bail!(nothing_of(&report, &name));
+            let text = match self.outside.vantage(&settings, self.agent).await {
+                Ok(vantage) => clients::answer(&vantage, &name, self.json)
+                    .await
+                    .ok_or_else(|| anyhow!(nothing_of(&report, &name)))?,
+                // Without a NameServer, every error of a client has the same cause.
+                Err(_) if report.verdict == Verdict::Down && Complaint::of(&name).is_some() && !self.json => {
+                    in_short(&report)
+                }
+                Err(error) => bail!(text!(
+                    "{}. Topics and consumer groups are unknown: {error:#}",
+                    "{}。主题和消费组未知：{error:#}",
+                    nothing_of(&report, &name)
+                )),
+            };
+            write!(out, "{text}")?;
+            return Ok(exit_code::code(exit_code::OK));
         }
         match self.json {
             true => writeln!(out, "{}", serde_json::to_string_pretty(&portraits)?)?,
             false => portraits.iter().try_for_each(|it| write!(out, "{}", of_one(it)))?,
         }
         Ok(exit_code::code(exit_code::OK))
+    }
+
+    async fn without_agent(&self, settings: &Settings) -> anyhow::Result<ExitCode> {
+        let (vantage, mut code) = (self.outside.vantage(settings, None).await?, exit_code::OK);
+        let text = if let Some(name) = &self.about {
+            let nothing = || {
+                anyhow!(text!(
+                    "\"{name}\" is no topic, consumer group, id or known error",
+                    "\"{name}\" 不是主题、消费组、标识或已知的错误"
+                ))
+            };
+            clients::answer(&vantage, name, self.json).await.ok_or_else(nothing)?
+        } else {
+            let picture = Picture::of(&vantage).await;
+            code = if self.exit_code { exit_code::of_verdict(picture.verdict) } else { code };
+            match self.json {
+                true => serde_json::to_string_pretty(&picture)? + "\n",
+                false => picture.opening() + &numbered(&picture.points) + &picture.closing(),
+            }
+        };
+        write!(io::stdout(), "{text}")?;
+        Ok(exit_code::code(code))
     }
 }
 
@@ -134,8 +181,11 @@ fn opening(report: &ClusterReport, brief: &Brief, count: usize) -> String {
 /// Returns every finding, with its details and the general advice.
 fn everything(report: &ClusterReport) -> String {
     let points = explain::cluster(report);
-    let listed = points.iter().enumerate().map(|(index, point)| format!("\n{}. {}", index + 1, in_words(point)));
-    opening(report, &Brief::of(report), points.len()) + &listed.collect::<String>()
+    opening(report, &Brief::of(report), points.len()) + &numbered(&points)
+}
+
+fn numbered(points: &[Point]) -> String {
+    points.iter().zip(1..).map(|(point, number)| format!("\n{number}. {}", in_words(point))).collect()
 }
 
 /// Returns each cause once, with the ids of its effects.
@@ -268,8 +318,8 @@ fn nothing_of(report: &ClusterReport, name: &str) -> Text {
     let near = if near.is_empty() { text!(".", "。") } else { text!("; {near}", "；{near}") };
     let instances = instances.into_iter().collect::<Vec<_>>().join(", ");
     text!(
-        "there is no instance or id \"{name}\"{near} Instances: {instances}. Ids: docs/reference/reasons.md",
-        "没有实例或标识 \"{name}\"{near}实例有 {instances}；标识见 docs/reference/reasons.zh-CN.md"
+        "there is no topic, consumer group, instance or id \"{name}\"{near} Instances: {instances}. Ids: docs/reference/reasons.md",
+        "没有主题、消费组、实例或标识 \"{name}\"{near}实例有 {instances}；标识见 docs/reference/reasons.zh-CN.md"
     )
 }
 
@@ -279,72 +329,4 @@ mod incidents;
 
 #[cfg(test)]
 #[allow(clippy::unwrap_used)]
-mod tests {
-    use super::*;
-    use crate::host::clock;
-    use rocketmq_agent_domain::language::Language;
-
-    fn report() -> ClusterReport {
-        serde_json::from_str(include_str!(concat!(env!("CARGO_MANIFEST_DIR"), "/tests/fixtures/status/cluster.json")))
-            .unwrap()
-    }
-
-    #[test]
-    fn what_is_not_well_is_told_with_why_and_the_next_step() {
-        let report = report();
-        let text = everything(&report);
-        assert!(text.starts_with("DefaultCluster is degraded: 4 problems, most severe first."), "{text}");
-        let first =
-            "1. vm1 broker-a: no slave is connected to its HA port [no-replication]\n   Why it matters: New messages";
-        assert!(
-            text.contains(first) && text.contains("   Next: check host vm2\n   In general: Open listenPort+1"),
-            "{text}"
-        );
-    }
-
-    #[test]
-    fn one_instance_is_told_with_how_it_is() {
-        let text: String = explain::instance(&report(), "namesrv").iter().map(of_one).collect();
-        assert!(
-            text.starts_with("vm1 namesrv (namesrv, 10.0.0.1:9876) is ready, pid 1.\n  It has no problems"),
-            "{text}"
-        );
-    }
-
-    #[test]
-    fn one_instance_is_told_in_chinese_too() {
-        let portraits = explain::instance(&report(), "namesrv");
-        let mut portrait = portraits.first().unwrap().clone();
-        portrait.failures = 3;
-        (portrait.since, portrait.next_start_at) = (Some(clock::now()), Some(clock::now()));
-        let text = Language::Chinese.within(|| of_one(&portrait));
-        let wanted = "vm1 namesrv（namesrv，10.0.0.1:9876）：就绪，已有 0s，pid 1。\n  它连续 3 次结束或没能启动；0s 后再试。\n  它没有什么不对。";
-        assert!(text.starts_with(wanted), "{text}");
-        let waits = Point { weight: Weight::Waits, since: Some(clock::now()), ..explain::cluster(&report()).remove(0) };
-        assert!(Language::Chinese.within(|| in_words(&waits)).starts_with("等待 vm1 broker-a："));
-        assert!(Language::Chinese.within(|| in_words(&waits)).contains("[no-replication]，已有 0s"));
-    }
-
-    #[test]
-    fn an_id_of_every_kind_has_a_meaning() {
-        for id in ["no-replication", "port-clash", "reach", "store-locked", "not-its-turn"] {
-            let text = in_general(&meaning_of(id).unwrap());
-            assert!(text.starts_with(id) && text.contains("Why it matters: ") && text.contains("Next: "), "{text}");
-        }
-        assert_eq!(meaning_of("broker-a"), None);
-        assert!(nothing_of(&report(), "brokr-a").contains("did you mean \"broker-a\"?"));
-    }
-
-    #[test]
-    fn what_is_not_well_is_explained_in_chinese_where_that_is_asked_for() {
-        let report = report();
-        let text = Language::Chinese.within(|| everything(&report));
-        assert!(text.starts_with("DefaultCluster 降级，共 4 项问题，严重的在前"), "{text}");
-        // An older agent says what it found in English only.
-        let first = "1. vm1 broker-a：no slave is connected to its HA port [no-replication]\n   为什么要紧：";
-        assert!(
-            text.contains(first) && text.contains("   怎么办：check host vm2\n   一般做法：在主机之间开放"),
-            "{text}"
-        );
-    }
-}
+mod tests;

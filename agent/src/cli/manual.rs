@@ -1,6 +1,7 @@
 //! `manual`: writes the man pages and shell completions of the packages from the command line's definition.
 
 use super::{Arguments, exit_code};
+use crate::host::untrusted::paths;
 use anyhow::Context;
 use clap::{Command, CommandFactory};
 use clap_complete::{Shell, generate_to};
@@ -50,7 +51,7 @@ fn pages(command: &Command, folder: &Path, source: &str) -> io::Result<()> {
         let page = Man::new(subcommand.clone()).source(source).manual("rocketmq-agent");
         let mut text = Vec::new();
         page.render(&mut text)?;
-        fs::write(folder.join(format!("{name}.1")), text)?;
+        paths::write(folder.join(format!("{name}.1")), text)?;
     }
     Ok(())
 }
@@ -68,7 +69,7 @@ fn main_page(command: &Command, folder: &Path, source: &str) -> io::Result<()> {
         section(title, entries).to_writer(&mut text)?;
     }
     page.render_version_section(&mut text)?;
-    fs::write(folder.join("rocketmq-agent.1"), text)
+    paths::write(folder.join("rocketmq-agent.1"), text)
 }
 
 /// Sections that clap cannot generate.

@@ -9,6 +9,7 @@ macro_rules! help {
 
 mod admit;
 mod apply;
+mod archive_room;
 mod audited;
 mod backup;
 mod bundle;
@@ -61,10 +62,12 @@ mod schema;
 mod scrub;
 mod secret;
 mod smoke;
+mod sole_topics;
 mod status;
 mod support;
 mod unread;
 mod upgrade;
+mod vantage;
 
 use crate::{
     config::settings::{LastGood, Settings},
@@ -125,7 +128,7 @@ enum Command {
     Events(events::Events),
     #[command(about = help!("Show how far each consumer group is behind, the worst first", "显示每个消费组的积压，严重的在前"))]
     Consumers(consumers::Consumers),
-    #[command(about = help!("Explain current problems, their impact and the next step, or look up an id", "说明当前的问题、影响和下一步，或查询一个标识"))]
+    #[command(about = help!("Explain current problems, a topic, a consumer group, a client's error or an id", "说明当前的问题，或某个主题、消费组、客户端错误、标识"))]
     Explain(explain::Explain),
     #[command(about = help!("Send messages through every master and read them back", "通过每个主节点发送消息，再读回来"))]
     Smoke(smoke::Smoke),
@@ -312,6 +315,13 @@ fn settings_for(command: &Command, config: &Path, names: LocalNames) -> anyhow::
         // These read the file themselves.
         Command::Run | Command::Admit(_) => Settings::from(names),
         Command::Messages(messages) if !messages.resend => Settings::from(names),
+        Command::Status(status::Status { outside, .. })
+        | Command::Consumers(consumers::Consumers { outside, .. })
+        | Command::Explain(explain::Explain { outside, .. })
+            if outside.namesrv.is_some() =>
+        {
+            Settings::from(names)
+        }
         _ => Settings::read(config)?,
     })
 }

@@ -6,6 +6,7 @@ use crate::{
     converge::fences::{HostFences, Running},
     daemon::goal,
     host::accounts,
+    host::untrusted::paths,
     reconcile::{Installer, observe, with_adopted},
     rocketmq::{acl, declared::Compared, masters, remoting::Broker},
     rollout::recorded_holds,
@@ -23,7 +24,6 @@ use rocketmq_agent_domain::{
     vocabulary::Fact,
 };
 use std::{
-    fs,
     io::{self, Write},
     path::PathBuf,
     process::ExitCode,
@@ -150,7 +150,7 @@ fn taken_live(desired: &Desired, plan: &Plan) -> Vec<String> {
     });
     let lines = written.filter_map(|path| {
         let instance = desired.instances.iter().find(|it| path.starts_with(&it.launch.directory))?;
-        let before = live(instance.version, &properties::parse(&fs::read(path).ok()?));
+        let before = live(instance.version, &properties::parse(&paths::read(path).ok()?));
         let text = &desired.files.iter().find(|file| file.path == *path)?.text;
         instance.broker.as_ref()?;
         let changed = changes::taken_live(&before, &live(instance.version, &properties::parse(text.as_bytes())));

@@ -2,7 +2,7 @@
 
 use super::{exit_code, language::say, status};
 use crate::{config::settings::Settings, control::Client, supervise::systemd};
-use rocketmq_agent_domain::{health::reboot, language::Text, vocabulary::Span};
+use rocketmq_agent_domain::{health::reboot, language::Text, vocabulary::Role, vocabulary::Span};
 use std::{
     path::PathBuf,
     process::ExitCode,
@@ -27,6 +27,9 @@ impl CanReboot {
                 Ok(report) => match (reboot::obstacle(&report), &report.seen_from) {
                     (Some(why), host) => text!("{host} cannot be spared now: {why}", "现在不能重启 {host}：{why}"),
                     (None, host) => {
+                        let own = report.of_host(host).into_iter().flat_map(|it| &it.instances);
+                        let masters = own.filter(|it| it.role == Role::Master).map(|it| it.instance.as_str());
+                        super::sole_topics::warn_here(settings, masters.collect()).await?;
                         say(text!("{host} can reboot now", "现在可以重启 {host}"))?;
                         return Ok(exit_code::code(exit_code::OK));
                     }

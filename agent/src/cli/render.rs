@@ -3,6 +3,7 @@
 use super::{check::in_place, exit_code, language::complain};
 use crate::{
     config::settings::Settings,
+    host::untrusted::paths,
     host::{java, machine},
 };
 use rocketmq_agent_domain::{
@@ -106,10 +107,10 @@ fn write(desired: &Desired, folder: &Path) -> io::Result<()> {
     for file in &desired.files {
         let path = folder.join(file.path.strip_prefix("/").unwrap_or(&file.path));
         std::fs::create_dir_all(path.parent().unwrap_or(folder))?;
-        std::fs::write(path, &file.text)?;
+        paths::write(path, &file.text)?;
     }
     for instance in &desired.instances {
-        std::fs::write(folder.join(format!("{}.command", instance.launch.instance)), command(&instance.launch) + "\n")?;
+        paths::write(folder.join(format!("{}.command", instance.launch.instance)), command(&instance.launch) + "\n")?;
     }
     Ok(())
 }

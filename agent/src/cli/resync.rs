@@ -46,6 +46,7 @@ impl Resync {
         let found = admission.can_resync(&name).await?;
         let is_loss = found.surplus.size().0 > 0;
         describe(&name, &found)?;
+        super::sole_topics::warn_here(&settings, vec![name.as_str()]).await?;
         if is_loss && self.yes && !self.accept_loss {
             complain(text!(
                 "nothing was changed: {name} has messages that its master lacks. --yes --accept-loss sets them aside",

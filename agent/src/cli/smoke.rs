@@ -1,6 +1,8 @@
 //! `smoke`: sends messages through every master and reads them back, without a RocketMQ client. It uses the topic that
 //! every broker keeps under its own name, so it creates none.
 
+mod load;
+
 use super::{
     exit_code,
     language::{safe, say},
@@ -30,6 +32,8 @@ pub(super) struct Smoke {
     file: Option<PathBuf>,
     #[arg(long, short = 'n', default_value_t = 10, help = help!("The number of messages for each master", "给每个主节点多少条消息"))]
     count: u32,
+    #[command(flatten)]
+    load: load::Load,
 }
 
 const TIMEOUT: Duration = Duration::from_secs(10);
@@ -55,16 +59,19 @@ impl Smoke {
                 continue;
             };
             let broker = Broker::new(&client, address.to_string(), TIMEOUT);
-            match self.through(&broker, seat).await {
-                Ok(()) => {
-                    let sent = text!(
-                        "{} ({address}): {} sent, all SEND_OK, all read back",
-                        "{}（{address}）：发送了 {} 条，全部 SEND_OK，全部读回",
-                        seat.group,
-                        self.count
-                    );
-                    say(&sent)?;
-                }
+            let result = async {
+                self.through(&broker, seat).await?;
+                let (group, count) = (&seat.group, self.count);
+                say(text!(
+                    "{group} ({address}): {count} sent, all SEND_OK, all read back",
+                    "{group}（{address}）：发送了 {count} 条，全部 SEND_OK，全部读回"
+                ))?;
+                let members = cluster.placement.members(group).filter_map(|it| self::address(&cluster.topology, it));
+                let members = Vec::from_iter(members.map(|it| Broker::new(&client, it.to_string(), TIMEOUT)));
+                self.load.run(&broker, &members, group.as_str()).await
+            };
+            match result.await {
+                Ok(()) => {}
                 Err(error) => {
                     failed = true;
                     let why = safe(&format!("{error:#}"));

@@ -2,11 +2,12 @@
 
 mod glance;
 mod groups;
+pub(super) mod outside;
 mod remarks;
 pub(super) mod screen;
 pub(super) mod table;
 
-use super::{exit_code, language::safe};
+use super::{exit_code, language::safe, vantage::Outside};
 use crate::{
     config::{
         cluster::{Applied, Cluster},
@@ -35,12 +36,14 @@ pub(super) struct Status {
     output: Output,
     #[arg(long, conflicts_with = "output", help = help!("The same as -o json", "与 -o json 相同"))]
     json: bool,
-    #[arg(long, help = help!("Show more columns", "显示更多列"))]
+    #[arg(long, help = help!("Show more columns, and the effects of each problem in full", "显示更多列，并完整列出每个问题的影响"))]
     wide: bool,
     #[arg(long, conflicts_with = "watch", help = help!("Return the state of the cluster as exit status: 0 ok, 1 degraded or unknown, 2 down", "以退出状态返回集群的状态：0 正常，1 降级或未知，2 不可用"))]
     exit_code: bool,
-    #[arg(long, value_name = "ADDRESS", value_parser = crate::config::addresses::agent, help = help!("Ask this agent instead of this host's, such as 10.0.0.2:9877", "询问这个 agent，而不是这台主机的，例如 10.0.0.2:9877"))]
+    #[arg(long, conflicts_with = "namesrv", value_name = "ADDRESS", value_parser = crate::config::addresses::agent, help = help!("Ask this agent instead of this host's, such as 10.0.0.2:9877", "询问这个 agent，而不是这台主机的，例如 10.0.0.2:9877"))]
     agent: Option<SocketAddr>,
+    #[command(flatten)]
+    pub outside: Outside,
 }
 
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, clap::ValueEnum)]
@@ -63,16 +66,27 @@ impl Status {
         let output = if self.json { Output::Json } else { self.output };
         let mut out = io::stdout();
         let look = table::Look { colours: out.is_terminal(), wide: self.wide };
-        if !self.watch {
+        let screenful = async || {
+            if self.outside.namesrv.is_some() {
+                let picture = outside::Picture::of(&self.outside.vantage(&settings, None).await?).await;
+                return anyhow::Ok((
+                    shown(&serde_json::to_string(&picture)?, || picture.table(), output)?,
+                    picture.verdict,
+                ));
+            }
             let (text, report) = ask(&client, address, output != Output::Table).await?;
-            write!(out, "{}", shown(&text, &report, output, look)?)?;
-            let code = if self.exit_code { exit_code::of_verdict(report.verdict) } else { exit_code::OK };
+            Ok((shown(&text, || table::cluster(&report, look), output)?, report.verdict))
+        };
+        if !self.watch {
+            let (text, verdict) = screenful().await?;
+            write!(out, "{text}")?;
+            let code = if self.exit_code { exit_code::of_verdict(verdict) } else { exit_code::OK };
             return Ok(exit_code::code(code));
         }
         let mut screen = out.is_terminal().then(screen::Screen::default);
         loop {
-            let text = match ask(&client, address, output != Output::Table).await {
-                Ok((text, report)) => shown(&text, &report, output, look)?,
+            let text = match screenful().await {
+                Ok((text, _)) => text,
                 Err(error) => format!("{}\n", safe(&format!("{error:#}"))),
             };
             match &mut screen {
@@ -86,9 +100,9 @@ impl Status {
 }
 
 /// Returns a report in that format. `text` is its JSON.
-fn shown(text: &str, report: &ClusterReport, output: Output, look: table::Look) -> anyhow::Result<String> {
+fn shown(text: &str, table: impl FnOnce() -> String, output: Output) -> anyhow::Result<String> {
     Ok(match output {
-        Output::Table => table::cluster(report, look),
+        Output::Table => table(),
         Output::Json => format!("{}\n", vocabulary::safe_json(text)),
         Output::Yaml => {
             let value: serde_json::Value = serde_json::from_str(text)?;

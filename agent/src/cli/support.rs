@@ -10,6 +10,7 @@ use crate::{
 };
 use anyhow::{Context, bail};
 use rocketmq_agent_domain::health::report::HostReport;
+use rocketmq_agent_domain::vocabulary::Size;
 use std::{
     io::{self, IsTerminal},
     net::SocketAddr,
@@ -28,6 +29,8 @@ const ASKED: [(&str, &str); 5] = [
     ("/metrics", "agent/metrics.txt"),
 ];
 
+/// More than the packed logs of a few hosts.
+const USUAL_SIZE: Size = Size::mib(32);
 const TIMEOUT: Duration = Duration::from_secs(5);
 
 #[derive(Debug, clap::Args)]
@@ -51,7 +54,10 @@ impl Support {
         }
         let mut archive = match is_piped {
             true => Archive::in_file(io::stdout().as_fd().try_clone_to_owned()?.into(), &name),
-            false => Archive::create(&path, &name).with_context(cannot)?,
+            false => {
+                super::archive_room::check(&settings, &path, USUAL_SIZE)?;
+                Archive::create(&path, &name).with_context(cannot)?
+            }
         };
         support::add_cluster_files(&mut archive, &settings).with_context(cannot)?;
         let report = ask_agent(&mut archive, own_agent(&settings)).await.with_context(cannot)?;

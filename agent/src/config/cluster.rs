@@ -2,6 +2,7 @@
 
 use super::{addresses, door};
 use crate::host::files::{self, FileError};
+use crate::host::untrusted::paths;
 use rocketmq_agent_domain::{
     cluster_file::{
         self,
@@ -18,7 +19,7 @@ use rocketmq_agent_domain::{
 use serde::{Deserialize, Serialize};
 use sha2::{Digest, Sha256};
 use std::{
-    fs, io,
+    io,
     path::{Path, PathBuf},
     sync::Arc,
 };
@@ -196,7 +197,7 @@ impl Applied {
     /// Reads the note; `None` on a host where nothing was applied yet.
     pub fn read(state_dir: &Path) -> Result<Option<Self>, AppliedError> {
         let path = Self::path(state_dir);
-        match fs::read(&path) {
+        match paths::read(&path) {
             Ok(bytes) => {
                 serde_json::from_slice(&bytes).map(Some).map_err(|source| AppliedError::Damaged { path, source })
             }
@@ -217,6 +218,7 @@ impl Applied {
 #[allow(clippy::unwrap_used)]
 mod tests {
     use super::*;
+    use std::fs;
 
     const FILE: &str = "[cluster]\nmode = \"multi-master\"\n[rocketmq]\nversion = \"5.5.0\"\n\
         [[host]]\nname = \"vm1\"\naddress = \"10.0.0.1\"\n";

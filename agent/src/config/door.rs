@@ -1,11 +1,11 @@
 //! Reads what people hand to the agent: up to a limit, and whatever their editor made of it.
 
+use crate::host::untrusted::paths;
 use rocketmq_agent_domain::{
     cluster_file::LONGEST_FILE,
     vocabulary::{Saved, Size},
 };
 use std::{
-    fs::File,
     io::{self, Read},
     path::Path,
 };
@@ -15,7 +15,7 @@ use std::{
 /// # Errors
 /// It cannot be read, or is longer than [`LONGEST_FILE`].
 pub fn bytes(path: &Path) -> io::Result<Vec<u8>> {
-    up_to(File::open(path)?, LONGEST_FILE)
+    up_to(paths::open(path)?, LONGEST_FILE)
 }
 
 /// Returns the text of a secret, a key or a token, with LF line ends and without a BOM.

@@ -1,6 +1,7 @@
 //! The one writer of a running broker's configuration. After each round of the probe it carries out the plan of
 //! `rocketmq_agent_domain::runtime`. A broker that can write its file rewrites it then, and the loop restores it.
 
+mod keys;
 #[cfg(test)]
 mod tests;
 mod writer;
@@ -106,6 +107,7 @@ impl Task {
         let Fact::Known(config) = &broker.config else {
             return self.memory.observe_silence(|| fences::for_file(desired, instance, &holds, Process::default()));
         };
+        self.memory.recall_keys(|| keys::read(instance, self.jvm.pid));
         let note = fences::taken(launch);
         let facts = Facts {
             now: self.began.elapsed(),
@@ -198,7 +200,7 @@ impl Task {
             Action::Replicate(step) => keys.push(step.key(config)),
             Action::FixQuorum(is_fixed) => keys.push((OnlineKey::AllAckInSyncStateSet, (!is_fixed).to_string())),
             Action::SetKeys(all) => keys.extend(all.iter().map(|(key, value)| (key, value.to_owned()))),
-            Action::NoteKeys(_) => {}
+            Action::NoteKeys(all) => keys::write(instance, self.jvm.pid, all)?,
             Action::Register => return Ok(registration::force(broker).await),
         }
         self.writer.set(broker, config, keys).await

@@ -1,7 +1,7 @@
 //! When the certificates that this host shows run out: its own for config sync, and those of its instances. In: settings, the
 //! launches. Out: an end for each file. A file that cannot be read has none; `doctor` says what is wrong with it.
 
-use crate::{config::settings::Settings, rocketmq::tls, sync::trust};
+use crate::{config::settings::Settings, host::untrusted::paths, rocketmq::tls, sync::trust};
 use rocketmq_agent_domain::{
     desired::Instance,
     rocketmq::{
@@ -12,7 +12,6 @@ use rocketmq_agent_domain::{
 };
 use std::{
     collections::{BTreeMap, BTreeSet},
-    fs,
     net::SocketAddr,
     path::PathBuf,
     sync::{Arc, Mutex, PoisonError},
@@ -67,7 +66,7 @@ fn ends(files: &BTreeSet<PathBuf>) -> BTreeMap<Line, Timestamp> {
 
 /// The certificate of a process with these options; none where it makes itself one at each start.
 fn shown_by(options: &[String]) -> Option<PathBuf> {
-    let more = fs::read(config_file(options)).unwrap_or_default();
+    let more = paths::read(config_file(options)).unwrap_or_default();
     let shown = shown(options, &properties::parse(&more));
     shown.certificate.filter(|_| !shown.makes_its_own).map(PathBuf::from)
 }
@@ -77,6 +76,7 @@ fn shown_by(options: &[String]) -> Option<PathBuf> {
 mod tests {
     use super::*;
     use base64::{Engine, engine::general_purpose::STANDARD};
+    use std::fs;
     use std::time::SystemTime;
 
     #[test]

@@ -10,7 +10,7 @@ use crate::{
         lookout::{Lookout, Seats},
         reach::{self, Target},
     },
-    probe::consumers::{self, Backlogs},
+    probe::clients::{self, Clients},
     reconcile::Goal,
     rollout,
     sync::RemoteReports,
@@ -72,10 +72,11 @@ impl Followers {
         }
     }
 
-    /// Starts the tasks that follow this host's reports. Returns the backlogs that one of them counts.
-    pub fn watch(&self, report: &watch::Receiver<Option<Arc<HostReport>>>) -> watch::Receiver<Backlogs> {
+    /// Starts the tasks that follow this host's reports. Returns what they find of clients.
+    pub fn watch(&self, report: &watch::Receiver<Option<Arc<HostReport>>>) -> watch::Receiver<Clients> {
         tokio::spawn(self.lookout.clone().follow(report.clone()));
-        consumers::spawn(self.desired.subscribe(), report.clone())
+        tokio::spawn(Arc::clone(&self.peers).keep_watch());
+        clients::spawn(self.desired.subscribe(), report.clone())
     }
 
     pub fn update(&self, settings: &Settings, goal: &Goal) {

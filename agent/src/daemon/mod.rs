@@ -236,7 +236,7 @@ impl Daemon {
             trends: Trends::open(&settings.state_dir),
             hangs: Hangs::default(),
             updates: Updates::default(),
-            backlogs: followers.watch(&seen),
+            clients: followers.watch(&seen),
         };
         Ok(Self {
             settings,

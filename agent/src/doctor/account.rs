@@ -4,9 +4,9 @@ use super::{Check, Finding, Host};
 use crate::{
     config::settings::SupervisorKind,
     host::accounts::{self, RunAs},
+    host::untrusted::paths,
 };
 use rocketmq_agent_domain::language::Text;
-use std::fs;
 
 pub(super) static CHECK: Check = Check {
     id: "account",
@@ -54,7 +54,7 @@ fn run(host: &Host) -> Vec<Finding> {
             ))]
         }
         Ok(Some(_)) => match accounts::is_named() {
-            Ok(()) => named(&fs::read_to_string("/etc/passwd").unwrap_or_default()),
+            Ok(()) => named(&paths::read_to_string("/etc/passwd").unwrap_or_default()),
             Err(error) if with_units => vec![Finding::fail(error.to_string(), "")],
             Err(_) => vec![Finding::warn(
                 text!(

@@ -1,6 +1,7 @@
 //! How fast the CPUs may run, and how memory is shared between them.
 
 use super::{Check, Finding, Host, sysctl};
+use crate::host::untrusted::paths;
 use rocketmq_agent_domain::language::Text;
 use std::fs;
 
@@ -21,7 +22,7 @@ pub(super) static CHECK: Check = Check {
 const CPU: &str = "/sys/devices/system/cpu/cpu0/cpufreq";
 
 fn run(_: &Host) -> Vec<Finding> {
-    let read = |name: &str| fs::read_to_string(format!("{CPU}/{name}")).unwrap_or_default().trim().to_owned();
+    let read = |name: &str| paths::read_to_string(format!("{CPU}/{name}")).unwrap_or_default().trim().to_owned();
     let nodes = fs::read_dir("/sys/devices/system/node").into_iter().flatten().flatten();
     let nodes = nodes.filter(|entry| entry.file_name().to_string_lossy().strip_prefix("node").is_some_and(is_number));
     vec![

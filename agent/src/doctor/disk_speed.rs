@@ -1,6 +1,7 @@
 //! How fast the disk of the stores answers.
 
 use super::{Check, Finding, Host};
+use crate::host::untrusted::paths;
 use rocketmq_agent_domain::language::Text;
 use std::{
     fs::{self, File},
@@ -75,7 +76,7 @@ fn judge_device(device: u64) -> Option<Finding> {
     let of_device = fs::canonicalize(format!("/sys/dev/block/{major}:{minor}")).ok()?;
     // A partition has the queue of its disk.
     let queue = of_device.ancestors().map(|path| path.join("queue")).find(|path| path.is_dir())?;
-    let read = |name: &str| fs::read_to_string(queue.join(name)).ok();
+    let read = |name: &str| paths::read_to_string(queue.join(name)).ok();
     judge_scheduler(&read("scheduler")?, read("rotational")?.trim() == "1", &queue)
 }
 

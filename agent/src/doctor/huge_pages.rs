@@ -1,8 +1,8 @@
 //! Transparent huge pages.
 
 use super::{Check, Finding, Host};
+use crate::host::untrusted::paths;
 use rocketmq_agent_domain::language::Text;
-use std::fs;
 
 const FILE: &str = "/sys/kernel/mm/transparent_hugepage/enabled";
 
@@ -21,7 +21,7 @@ pub(super) static CHECK: Check = Check {
 };
 
 fn run(_: &Host) -> Vec<Finding> {
-    vec![judge(&fs::read_to_string(FILE).unwrap_or_default())]
+    vec![judge(&paths::read_to_string(FILE).unwrap_or_default())]
 }
 
 /// Judges a text such as `always [madvise] never`; the brackets mark the setting in use.

@@ -2,11 +2,12 @@
 
 use super::{Check, Finding, Host};
 use crate::{
+    host::untrusted::paths,
     host::{clock, java},
     supervise::systemd,
 };
 use rocketmq_agent_domain::{language::Text, rocketmq::javas, vocabulary::Timestamp};
-use std::{fs, path::Path, time::Duration};
+use std::{path::Path, time::Duration};
 
 pub(super) static CHECK: Check = Check {
     id: "java",
@@ -31,7 +32,7 @@ const OLD: Duration = Duration::from_secs(548 * 24 * 3600);
 
 /// Returns the date in a JDK's file `release`: `JAVA_VERSION_DATE="2025-04-15"`.
 fn released(home: &Path) -> Option<String> {
-    let text = fs::read_to_string(home.join("release")).ok()?;
+    let text = paths::read_to_string(home.join("release")).ok()?;
     let date = text.lines().find_map(|line| line.strip_prefix("JAVA_VERSION_DATE="))?;
     Some(date.trim_matches('"').to_owned())
 }

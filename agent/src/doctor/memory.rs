@@ -4,13 +4,13 @@ use super::{Check, Finding, Host};
 use crate::{
     config::{inventory::Inventory, neighbours::neighbours},
     host::machine,
+    host::untrusted::paths,
 };
 use rocketmq_agent_domain::{
     desired::{HostFacts, Java, desired},
     language::Text,
     vocabulary::Size,
 };
-use std::fs;
 
 pub(super) static CHECK: Check = Check {
     id: "memory",
@@ -41,7 +41,7 @@ fn run(host: &Host) -> Vec<Finding> {
         return vec![Finding::skipped(text!("no valid cluster file", "没有可用的集群文件"))];
     };
     let limits = limits(&host.settings.names.slice());
-    let limit = limits.iter().filter_map(|path| fs::read_to_string(path).ok()?.trim().parse().ok()).map(Size).min();
+    let limit = limits.iter().filter_map(|path| paths::read_to_string(path).ok()?.trim().parse().ok()).map(Size).min();
     let memory = match machine::memory() {
         Ok(memory) => limit.map_or(memory, |limit| limit.min(memory)),
         Err(error) => return vec![Finding::skipped(error.to_string())],

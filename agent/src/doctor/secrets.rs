@@ -1,6 +1,7 @@
 //! Who may read files with secrets in them.
 
 use super::{Check, Finding, Host};
+use crate::host::untrusted::paths;
 use rocketmq_agent_domain::{language::Text, vocabulary};
 use std::{
     fs,
@@ -25,10 +26,10 @@ pub(super) static CHECK: Check = Check {
 fn run(host: &Host) -> Vec<Finding> {
     let state = &host.settings.state_dir;
     let mut files = vec![state.join("applied.json")];
-    let records = fs::read_dir(state.join("run")).into_iter().flatten().flatten().map(|entry| entry.path());
+    let records = paths::read_dir(state.join("run")).into_iter().flatten().flatten().map(|entry| entry.path());
     files.extend(records.filter(|path| path.extension().is_some_and(|it| it == "json")));
     let cluster_file = &host.settings.cluster_file;
-    if fs::read_to_string(cluster_file).is_ok_and(|text| holds_secret(&text)) {
+    if paths::read_to_string(cluster_file).is_ok_and(|text| holds_secret(&text)) {
         files.push(cluster_file.clone());
     }
     let open: Vec<PathBuf> = files.iter().filter(|path| is_open(path)).cloned().collect();

@@ -1,7 +1,7 @@
 //! The certificates and keys that instances use for TLS.
 
 use super::{Check, Finding, Host};
-use crate::{host::accounts::Account, sync::trust};
+use crate::{host::accounts::Account, host::untrusted::paths, sync::trust};
 use rocketmq_agent_domain::{
     language::Text,
     rocketmq::{
@@ -227,7 +227,7 @@ fn read(path: &Path, account: Option<Account>) -> io::Result<Vec<u8>> {
             }
         }
     }
-    fs::read(path)
+    paths::read(path)
 }
 
 /// Returns whether the account has a permission. `needed` is one octal digit of a mode.

@@ -4,6 +4,7 @@
 //! a broken Java cannot hang the agent. It ignores the variable `JAVA_HOME`: a shell's setting must not decide what a
 //! service runs on.
 
+use crate::host::untrusted::paths;
 use rocketmq_agent_domain::desired::launch::Launch;
 use std::env;
 use std::fmt::{self, Write as _};
@@ -129,12 +130,12 @@ impl Places {
 
     /// Returns the places to search if the usual ones have nothing.
     fn spare(&self) -> Self {
-        let files = self.profiles.iter().flat_map(|path| match fs::read_dir(path) {
+        let files = self.profiles.iter().flat_map(|path| match paths::read_dir(path) {
             Ok(files) => files.flatten().map(|file| file.path()).collect(),
             Err(_) => vec![path.clone()],
         });
         let texts: Vec<String> =
-            files.filter_map(|file| Some(String::from_utf8_lossy(&fs::read(file).ok()?).into_owned())).collect();
+            files.filter_map(|file| Some(String::from_utf8_lossy(&paths::read(file).ok()?).into_owned())).collect();
         let mut path: Vec<PathBuf> =
             texts.iter().flat_map(|text| text.lines()).filter_map(java_home).map(|home| home.join("bin")).collect();
         path.sort();
@@ -148,7 +149,7 @@ impl Places {
             Some(program.parent()?.parent()?.to_owned())
         });
         let in_roots = self.roots.iter().flat_map(|root| {
-            let mut homes: Vec<PathBuf> = fs::read_dir(root)
+            let mut homes: Vec<PathBuf> = paths::read_dir(root)
                 .into_iter()
                 .flatten()
                 .flatten()
@@ -253,10 +254,10 @@ fn look(home: &Path) -> Result<Java, Unfit> {
     if !file.is_file() || file.permissions().mode() & 0o111 == 0 {
         return Err(Unfit::NotExecutable);
     }
-    let release = fs::read_to_string(home.join("release")).or_else(|e| {
+    let release = paths::read_to_string(home.join("release")).or_else(|e| {
         // In the `jre` folder of a Java 8 kit, the file is one level up, beside the kit's own `bin`.
         match home.parent().filter(|_| home.ends_with("jre")) {
-            Some(kit) => fs::read_to_string(kit.join("release")),
+            Some(kit) => paths::read_to_string(kit.join("release")),
             None => Err(e),
         }
     });

@@ -1,6 +1,7 @@
 //! Whether this host can load a shared library: its page size, and the versions of symbols in its own libraries. It reads
 //! ELF files and loads none.
 
+use crate::host::untrusted::paths;
 use elf::{
     ElfBytes, ParseError, abi,
     endian::AnyEndian,
@@ -11,7 +12,6 @@ use elf::{
 use std::{
     collections::{BTreeMap, BTreeSet},
     env::consts::ARCH,
-    fs,
 };
 
 /// What a shared library needs.
@@ -51,7 +51,7 @@ pub fn versions_of(name: &str) -> Option<BTreeSet<String>> {
     let of_debian = format!("lib/{ARCH}-linux-gnu");
     let mut places =
         ["/usr", ""].into_iter().flat_map(|top| [&*of_debian, "lib64"].map(|it| format!("{top}/{it}/{name}")));
-    let library = places.find_map(|path| fs::read(path).ok())?;
+    let library = places.find_map(|path| paths::read(path).ok())?;
     let elf = Elf::minimal_parse(&library).ok()?;
     let (header, data, names) = section(&elf, ".gnu.version_d").ok()??;
     let defined = VerDefIterator::new(elf.ehdr.endianness, elf.ehdr.class, header.sh_info.into(), 0, data);
@@ -75,6 +75,7 @@ fn section<'a>(elf: &Elf<'a>, name: &str) -> Result<Option<Section<'a>>, ParseEr
 #[allow(clippy::unwrap_used)]
 mod tests {
     use super::*;
+    use std::fs;
 
     #[test]
     fn this_host_has_what_its_own_shell_needs() {

@@ -1,10 +1,11 @@
 //! Disks that should be mounted and are not. A broker would start on an empty store in the place of the one on the disk.
 
-use std::{fs, path::PathBuf};
+use crate::host::untrusted::paths;
+use std::path::PathBuf;
 
 /// Returns the mount points in /etc/fstab at which nothing is mounted.
 pub fn missing() -> Vec<PathBuf> {
-    let read = |file| fs::read_to_string(file).unwrap_or_default();
+    let read = |file| paths::read_to_string(file).unwrap_or_default();
     missing_in(&read("/etc/fstab"), &read("/proc/self/mounts"))
 }
 

@@ -162,6 +162,19 @@ impl Peers {
         state.round = None;
     }
 
+    /// Asks now and then, so that a silence is dated from its start and not from the first `status`. In a large cluster
+    /// that would cost too much.
+    pub async fn keep_watch(self: Arc<Self>) {
+        const EVERY: Duration = Duration::from_secs(30);
+        const MOST_HOSTS: usize = 16;
+        loop {
+            tokio::time::sleep(EVERY).await;
+            if (2..=MOST_HOSTS).contains(&{ lock(&self.state).hosts.len() }) {
+                self.round();
+            }
+        }
+    }
+
     /// Returns what each of the other hosts' agents reports now.
     pub async fn others(&self) -> BTreeMap<HostName, Fact<HostReport>> {
         let mut over = self.round();

@@ -2,19 +2,25 @@
 //! Publishes [`Services`], where each fact names the process that it is about.
 
 mod answers;
-pub mod consumers;
+mod busy;
+pub mod clients;
+mod consumers;
 mod controllers;
 mod copied;
 mod figures;
 mod members;
 mod namesrvs;
 mod others;
+pub mod outside;
 mod pairs;
 mod replication;
 mod round;
 mod routes;
 mod services;
 mod silence;
+mod spin;
+pub mod survey;
+pub mod topic_routes;
 mod topics;
 mod users;
 

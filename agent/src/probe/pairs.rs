@@ -84,6 +84,7 @@ pub(super) fn facts(answers: Vec<Answer>, connections: &[Fact<HaConnection>]) ->
         partner,
         ha_connection: place(at).unwrap_or(Fact::Known(HaConnection::Missing)),
         ha_reconnects: 0,
+        minutes_left: None,
         behind_for: None,
         unauthorized,
     };

@@ -17,7 +17,7 @@ use super::{
     users::UserComparisons,
 };
 use crate::{
-    host::{machine, web},
+    host::{clock, machine, web},
     rocketmq::{
         acl,
         remoting::{Broker, Client, ClusterInfo, HA_HEARTBEAT, WakeUp},
@@ -32,7 +32,7 @@ use rocketmq_agent_domain::{
         delays::{self, DelayClock},
         dispatch::DispatchClock,
         facts::{BrokerFacts, HaConnection, Runtime, ServiceFacts},
-        forecast::DiskTrend,
+        forecast::{DiskTrend, is_relieved},
         lag::LagClock,
     },
     rocketmq::{flush, online::PERMISSION, timers},
@@ -46,8 +46,10 @@ use std::{
 /// The configuration is read back at least this often, because anybody can change it online.
 const CONFIG_EVERY: Duration = Duration::from_secs(30);
 
+const RETENTION: &str = "fileReservedTime";
 /// Keys that the agent reads although the cluster file need not set them.
-const WATCHED: [&str; 10] = [
+const WATCHED: [&str; 12] = [
+    RETENTION,
     conf::SKIPS_HANDSHAKE,
     timers::RETRY.name(),
     delays::KEY,
@@ -57,6 +59,7 @@ const WATCHED: [&str; 10] = [
     flush::KEY,
     flush::MARKER,
     flush::POOL,
+    flush::LEAST_PAGES,
     "useServerSideResetOffset",
 ];
 
@@ -171,9 +174,15 @@ impl Prober {
     fn note(&mut self, instance: &Instance, pid: u32, expected: &ExpectedBroker, facts: &mut BrokerFacts) {
         let name = &instance.launch.instance;
         let now = self.began.elapsed();
-        if let Fact::Known(Runtime { disk_used, filling, delay_queues, dispatch, max_offset, .. }) = &mut facts.runtime
+        if let Fact::Known(Runtime {
+            disk_used, filling, delay_queues, dispatch, max_offset, earliest_message, ..
+        }) = &mut facts.runtime
         {
             *filling = disk_used.and_then(|used| self.disks.entry(name.clone()).or_default().see(now, used));
+            let hours = facts.config.known().and_then(|it| it.get(RETENTION)?.parse::<u32>().ok());
+            if let (Some(used), Some(oldest), Some(hours)) = (*disk_used, *earliest_message, hours) {
+                filling.take_if(|_| is_relieved(used, clock::now().since(oldest), hours * Duration::from_secs(3600)));
+            }
             let (of_levels, of_dispatch) = self.delays.entry(name.clone()).or_default();
             of_levels.see(now, pid, delay_queues);
             if let Some(lag) = dispatch {
@@ -189,6 +198,7 @@ impl Prober {
                 let (slave, master) = if expected.master().is_some() { (own, other) } else { (other, own) };
                 let clock = self.lags.entry((name.clone(), partner.host.clone())).or_default();
                 pair.behind_for = Some(clock.see(now, master, slave));
+                pair.minutes_left = clock.minutes_left();
             }
         }
     }

@@ -8,7 +8,7 @@ use rocketmq_agent_domain::{
     plan::{Blocked, Plan},
     vocabulary::{Cause, HostName, InstanceName, Role},
 };
-use std::collections::{BTreeMap, btree_map::Entry};
+use std::collections::BTreeMap;
 use tracing::{info, warn};
 
 /// Causes that describe a state, or that are logged where they are found.
@@ -137,12 +137,10 @@ impl Journal {
         });
         for (id, causes) in found {
             let key = (name.clone(), id.to_owned());
-            if let Entry::Vacant(entry) = self.found.entry(key) {
-                let words = Text::join(&causes.iter().map(|cause| in_words(cause)).collect::<Vec<_>>(), "; ");
-                if with_state != Some(id) {
-                    lines.push(line(News::Found, Some(id), text!("{name}: {words}", "{name}：{words}")));
-                }
-                entry.insert(words);
+            let words = Text::join(&causes.iter().map(|cause| in_words(cause)).collect::<Vec<_>>(), "; ");
+            // The line at its end has the last figures.
+            if self.found.insert(key, words.clone()).is_none() && with_state != Some(id) {
+                lines.push(line(News::Found, Some(id), text!("{name}: {words}", "{name}：{words}")));
             }
         }
     }
@@ -177,7 +175,7 @@ mod tests {
         let disk = |percent: u8| format!("its disk is {percent} % full");
         assert_eq!(said(&mut journal, &ready(&[("disk-nearly-full", &disk(81))])), ["broker-a: its disk is 81 % full"]);
         assert_eq!(said(&mut journal, &ready(&[("disk-nearly-full", &disk(82))])), [""; 0]);
-        assert_eq!(said(&mut journal, &ready(&[])), ["no longer: broker-a: its disk is 81 % full"]);
+        assert_eq!(said(&mut journal, &ready(&[])), ["no longer: broker-a: its disk is 82 % full"]);
         assert_eq!(said(&mut journal, &ready(&[])), [""; 0]);
     }
 

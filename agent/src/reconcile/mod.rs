@@ -30,7 +30,7 @@ use crate::{
     },
     events::{Events, Trends},
     host::{accounts::Account, clock},
-    probe::{Pids, Services, consumers},
+    probe::{Pids, Services, clients::Clients},
     resend,
     store::{alone, offsets, state},
     supervise::{Supervisor, SupervisorError},
@@ -102,7 +102,7 @@ pub struct Reconciler<S> {
     pub hangs: Hangs,
     pub updates: Updates,
     /// How far consumers are behind.
-    pub backlogs: watch::Receiver<consumers::Backlogs>,
+    pub clients: watch::Receiver<Clients>,
 }
 
 impl<S: Supervisor> Reconciler<S> {
@@ -171,10 +171,11 @@ impl<S: Supervisor> Reconciler<S> {
         if plan.blocked.is_empty() {
             self.keep(&desired, &observed).await;
         }
-        consumers::tell(&self.backlogs.borrow(), &mut report);
+        self.clients.borrow().tell(&mut report);
         health::advice::name_all(&mut report);
         health::service::date(&mut report, self.channels.report.borrow().as_deref());
         self.journal.log(&report);
+        report.events = self.events.newest();
         self.channels.report.send_replace(Some(Arc::new(report)));
         !plan.steps.is_empty()
     }
@@ -359,7 +360,7 @@ impl<S: Supervisor> Reconciler<S> {
             certificates: goal.certificates.clone(),
             config: goal.config.clone(),
             instances,
-            events: self.events.newest(),
+            events: Vec::new(),
             operations: self.channels.operations.borrow_and_update().clone(),
         }
     }

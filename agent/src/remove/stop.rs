@@ -5,6 +5,7 @@ use super::Known;
 use crate::{
     config::settings::{Settings, SupervisorKind},
     host::accounts::Account,
+    host::untrusted::paths,
     supervise::{
         Embedded, Supervisor, SupervisorError, Systemd, Timing, occupant_of,
         systemd::{self, removal},
@@ -13,7 +14,7 @@ use crate::{
 use rocketmq_agent_domain::{
     desired::launch::Launch, observed::process::ProcessState, operations::removal::waves, vocabulary::InstanceName,
 };
-use std::{fs::File, path::PathBuf, time::Duration};
+use std::{path::PathBuf, time::Duration};
 use tokio::time::sleep;
 
 const LOOK_EVERY: Duration = Duration::from_millis(200);
@@ -40,7 +41,7 @@ pub async fn agent_state(settings: &Settings) -> Result<AgentState, SupervisorEr
         return Ok(AgentState::Unit);
     }
     let lock = settings.state_dir.join("run/agent.lock");
-    let Ok(file) = File::open(&lock) else { return Ok(AgentState::Away) };
+    let Ok(file) = paths::open(&lock) else { return Ok(AgentState::Away) };
     match file.try_lock_shared() {
         Err(std::fs::TryLockError::WouldBlock) => Ok(AgentState::ByHand { lock }),
         _ => Ok(AgentState::Away),

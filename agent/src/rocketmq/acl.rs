@@ -5,7 +5,7 @@ pub mod accounts;
 pub mod former;
 
 use super::remoting::{Client, Credential};
-use crate::{config::door, host::files};
+use crate::{config::door, host::files, host::untrusted::paths};
 use accounts::AccountsError;
 use rocketmq_agent_domain::{
     desired::{Desired, RenderedFile, tls_addresses},
@@ -21,9 +21,7 @@ use rocketmq_agent_domain::{
 };
 use std::{
     collections::BTreeSet,
-    env,
-    fs::File,
-    io,
+    env, io,
     os::unix::fs::MetadataExt,
     path::{Path, PathBuf},
     sync::Arc,
@@ -136,7 +134,7 @@ pub fn client(topology: &Topology, placement: &Placement, connect_timeout: Durat
 /// The key is missing or invalid, or other accounts can read or change its file.
 pub fn read_key(path: &Path) -> Result<String, KeyError> {
     let failed = |source| KeyError::File { path: path.to_owned(), source };
-    let file = File::open(path).map_err(failed)?;
+    let file = paths::open(path).map_err(failed)?;
     let found = file.metadata().map_err(failed)?;
     if let Some(mode) = files::open_to_others(path, &found) {
         return Err(KeyError::Open { path: path.to_owned(), mode });

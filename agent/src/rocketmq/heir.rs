@@ -3,6 +3,7 @@
 use super::{
     acl,
     backlog::{self, DELAYED, LEVELS, RETRY, REVIVE, TIMER},
+    readers::awaited,
     remoting::{Broker, RemotingError},
     unread::{self, TIMEOUT, counted, queues_of, spans, sure_spans},
     users::Users,
@@ -155,7 +156,7 @@ pub async fn missing(
     found.retain(|it| {
         it.group.is_some() || it.topic.starts_with(RETRY) || is_of_users(&it.topic, cluster, [group].into_iter())
     });
-    Ok(in_words(found))
+    Ok(in_words(awaited(master, found).await))
 }
 
 /// A broker stores a pending timer again after each roll window, so only messages of that time can be pending.

@@ -2,7 +2,8 @@
 
 use super::{
     acl, backlog,
-    remoting::{Broker, NameServer, RemotingError},
+    readers::awaited,
+    remoting::{Broker, NameServer, RemotingError, TopicConfig},
 };
 use anyhow::bail;
 use futures_util::{StreamExt, TryStreamExt, stream};
@@ -80,17 +81,35 @@ async fn backlogs_on(broker: &Broker) -> Result<Vec<Backlog>, RemotingError> {
     let offsets = broker.consumer_offsets().await?;
     let mut all = queues_of(broker, &offsets).await?;
     all.retain(|(topic, _)| !backlog::counts(topic));
-    Ok(backlogs(&spans(broker, all).await?, &offsets))
+    Ok(awaited(broker, backlogs(&spans(broker, all).await?, &offsets)).await)
 }
 
 /// Returns the queues of a broker's topics, and all others in which a consumer has an offset.
 pub(super) async fn queues_of(broker: &Broker, offsets: &Offsets) -> Result<BTreeSet<(String, u32)>, RemotingError> {
     let mut all: BTreeSet<_> = queues(offsets).map(|(topic, _, queue, _)| (topic.to_owned(), queue)).collect();
-    for (topic, config) in broker.topics().await? {
-        let count = config.read_queue_nums.max(config.write_queue_nums).min(MOST_QUEUES);
+    let count = |(topic, config)| async move { queue_count(broker, &config).await.map(|count| (topic, count)) };
+    let counts = stream::iter(broker.topics().await?).map(count).buffer_unordered(AT_ONCE);
+    for (topic, count) in counts.try_collect::<Vec<(String, u32)>>().await? {
         all.extend((0..count).map(|queue| (topic.clone(), queue)));
     }
     Ok(all)
+}
+
+/// Returns how many queues of a topic may have messages. A topic that was shrunk keeps its further queues.
+///
+/// # Errors
+/// The broker does not answer.
+pub async fn queue_count(broker: &Broker, topic: &TopicConfig) -> Result<u32, RemotingError> {
+    let mut count = topic.read_queue_nums.max(topic.write_queue_nums).min(MOST_QUEUES);
+    while count < MOST_QUEUES {
+        match broker.max_offset(&topic.topic_name, count).await {
+            Ok(1..) => count += 1,
+            // A static topic refuses a queue that it does not have.
+            Err(error) if !error.is_answer() => return Err(error),
+            _ => break,
+        }
+    }
+    Ok(count)
 }
 
 /// Returns where these queues begin and end.

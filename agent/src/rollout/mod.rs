@@ -4,12 +4,14 @@
 
 mod orders;
 mod requests;
+mod sole_topics;
 
 pub use orders::{ByHand, Order, Progress, Wanted};
 
 use self::orders::Orders;
 use crate::{
     converge::fences::Holds,
+    host::untrusted::paths,
     host::{
         clock,
         files::{self, FileError},
@@ -107,8 +109,8 @@ pub fn spawn(
     // Accept only answers made after this agent announced its turn.
     let peers = peers.with_patience(Patience { fresh: Duration::ZERO, ..Patience::default() });
     let (client, orders, looked) = (Client::new(TIMEOUT), (orders, Orders::default()), Instant::now());
-    let (heard, shutdowns) = Default::default();
-    let task = Task { path, record, turns, peers, slaves, looked, client, heard, shutdowns, orders, changed };
+    let (heard, shutdowns, topics) = Default::default();
+    let task = Task { path, record, turns, peers, slaves, looked, client, heard, shutdowns, topics, orders, changed };
     tokio::spawn(task.run(goals, report));
     seen
 }
@@ -126,6 +128,7 @@ struct Task {
     heard: BTreeMap<HostName, (Timestamp, Instant)>,
     /// When each host last reported that it shuts down.
     shutdowns: BTreeMap<HostName, Instant>,
+    topics: sole_topics::Looks,
     /// The channel of new orders, and the orders being followed.
     orders: (mpsc::Receiver<Order>, Orders),
     changed: probe::Changed,
@@ -212,7 +215,7 @@ impl Task {
         let (permission, has_backlog) = (self.permission().await, self.has_backlog().await);
         // In a half-converted cluster, the controllers know only some groups.
         let moved = self.record.as_ref().and_then(|record| goal.desired.instance(&record.instance)?.broker.as_ref());
-        let facts = Facts {
+        let mut facts = Facts {
             now: clock::now(),
             restart: goal.restart,
             paused: goal.paused.as_ref(),
@@ -225,7 +228,12 @@ impl Task {
             by_controllers: moved.map_or(!goal.desired.controllers.is_empty(), |it| it.has_controllers()),
             permission,
             has_backlog,
+            sole_topics: Default::default(),
         };
+        if self.record.is_none() {
+            facts.sole_topics = self.topics.look(&self.client, &goal.desired, &facts).await;
+            self.orders.1.warn(&facts.sole_topics);
+        }
         let outcome = step(self.record.clone(), &facts, &self.turns.borrow().turns);
         let changed = outcome.record.as_ref().map(|it| it.phase) != self.record.as_ref().map(|it| it.phase);
         if let Err(error) = self.write(outcome.record.as_ref()) {
@@ -316,7 +324,7 @@ fn log(before: Option<&Record>, after: Option<&Record>, turns: &BTreeMap<Instanc
 }
 
 fn read(path: &Path) -> Option<Record> {
-    let text = match fs::read(path) {
+    let text = match paths::read(path) {
         Ok(text) => text,
         Err(error) if error.kind() == io::ErrorKind::NotFound => return None,
         Err(error) => {

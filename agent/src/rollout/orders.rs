@@ -3,11 +3,11 @@
 
 use rocketmq_agent_domain::{
     health::{
-        report::{HostReport, State},
+        report::{HostReport, State, in_words},
         turn::{Phase, Turn, Verb},
     },
     language::Text,
-    rollout::{Record, Stop, TurnOrder, Turns, finding::IN_FLIGHT},
+    rollout::{Record, SoleTopics, Stop, TurnOrder, Turns, finding::IN_FLIGHT},
     vocabulary::{Cause, HostName, InstanceName, Role, Timestamp, cause},
 };
 use serde::{Deserialize, Serialize};
@@ -133,6 +133,15 @@ impl Orders {
     /// Returns the host whose member a person wants as the next master.
     pub fn to(&self) -> Option<&HostName> {
         self.gated.as_ref()?.wanted.to.as_ref()
+    }
+
+    /// Names the topics whose sends the order at the gate will fail.
+    pub fn warn(&self, topics: &SoleTopics) {
+        if let Some((order, (cause, _))) =
+            self.gated.as_ref().and_then(|it| Some((it, topics.get(&it.wanted.instance)?)))
+        {
+            order.tell(Progress::Says(text!("warning: {}", "警告：{}", in_words(cause))));
+        }
     }
 
     /// Takes an order, or refuses it.

@@ -7,6 +7,7 @@ use super::{
     commit_log::{Files, boundary},
 };
 use crate::{
+    host::untrusted::paths,
     host::{accounts::Account, files, unprivileged, untrusted},
     rocketmq::remoting::Epoch,
 };
@@ -128,7 +129,7 @@ fn remove(store: &Path, names: &[&str]) -> io::Result<()> {
     for name in names {
         has_removed |= untrusted::if_there(fs::remove_file(store.join(name)))?.is_some();
     }
-    if has_removed { fs::File::open(store)?.sync_all() } else { Ok(()) }
+    if has_removed { paths::open(store)?.sync_all() } else { Ok(()) }
 }
 
 /// Starts to sync these files of all brokers on this host, for as long as the agent runs.
@@ -175,7 +176,7 @@ fn sync(roots: &[PathBuf], mut written: Written) -> io::Result<Written> {
             }
         }
         if is_new {
-            fs::File::open(root)?.sync_all()?;
+            paths::open(root)?.sync_all()?;
         }
     }
     Ok(written)

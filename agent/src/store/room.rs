@@ -24,13 +24,18 @@ pub fn lacks_room(folder: &Path, messages: u64, desired: &Desired) -> Option<Cau
     disk(folder)?.lacks_room(messages, limit(desired))
 }
 
-/// Returns why a release or a jar must not be installed at a path: a broker on that disk would delete messages.
-pub fn lacks_room_to_install(path: &Path, desired: &Desired) -> Option<Cause> {
+/// Returns how much may be written at a path before a broker deletes messages; `None` on a disk without a store.
+pub fn beside_stores(path: &Path, desired: &Desired) -> Option<Size> {
+    let path = &std::path::absolute(path).ok()?;
     let device = path.ancestors().find_map(|it| fs::metadata(it).ok())?.dev();
     let mut logs = desired.instances.iter().filter_map(|it| Some(&it.launch.store.as_ref()?.commit_log));
     logs.find(|log| fs::symlink_metadata(log).is_ok_and(|it| it.dev() == device))?;
-    let limit = limit(desired);
-    let (free, path) = (Size(disk(path)?.room(limit)), path.display());
+    Some(Size(disk(path)?.room(limit(desired))))
+}
+
+/// Returns why a release or a jar must not be installed at a path.
+pub fn lacks_room_to_install(path: &Path, desired: &Desired) -> Option<Cause> {
+    let (free, limit, path) = (beside_stores(path, desired)?, limit(desired), path.display());
     (free < INSTALLATION).then(|| {
         NO_ROOM_FOR_INSTALL.with(&[("path", &path), ("needed", &INSTALLATION), ("free", &free), ("limit", &limit)])
     })

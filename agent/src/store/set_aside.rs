@@ -1,6 +1,7 @@
 //! Moves the content of a store into a folder inside it, so that the broker starts with an empty store. Nothing is
 //! deleted or copied to another disk.
 
+use crate::host::untrusted::paths;
 use rocketmq_agent_domain::desired::launch::StoreIdentity;
 use std::{fs, io, path::Path};
 
@@ -22,13 +23,13 @@ pub fn set_aside(store: &StoreIdentity, folder: &str) -> io::Result<()> {
 fn set_aside_in(store: &Path, folder: &str) -> io::Result<()> {
     let aside = store.join(folder);
     fs::create_dir_all(&aside)?;
-    let mut names = fs::read_dir(store)?.map(|entry| Ok(entry?.file_name())).collect::<io::Result<Vec<_>>>()?;
+    let mut names = paths::read_dir(store)?.map(|entry| Ok(entry?.file_name())).collect::<io::Result<Vec<_>>>()?;
     // Move the commit log last. Queues without a commit log look like a store that has lost it (`observed::store`).
     names.sort_by_key(|name| name == "commitlog");
     for name in names.iter().filter(|name| !STAYS.iter().any(|stays| name.to_string_lossy().starts_with(stays))) {
         fs::rename(store.join(name), aside.join(name))?;
     }
-    fs::File::open(store)?.sync_all()
+    paths::open(store)?.sync_all()
 }
 
 /// Moves the index of the timers into such a folder. The broker then builds it again from its log.
@@ -40,7 +41,7 @@ pub fn set_timers_aside(store: &Path, folder: &str) -> io::Result<()> {
     for name in ["config/timercheck", "timerwheel", "timerlog"] {
         crate::host::untrusted::if_there(fs::rename(store.join(name), store.join(folder).join(name)))?;
     }
-    fs::File::open(store)?.sync_all()
+    paths::open(store)?.sync_all()
 }
 
 #[cfg(test)]

@@ -1,6 +1,7 @@
 //! Reads facts about processes from /proc, such as their start time and open files. Without root, other users' open
 //! files are not visible.
 
+use crate::host::untrusted::paths;
 use rocketmq_agent_domain::{
     health::hang::Activity,
     observed::ended::Occupant,
@@ -102,12 +103,25 @@ fn stat_fields(stat: &str) -> Option<Vec<&str>> {
 /// /proc cannot be read.
 pub fn waits_for_disk(pid: u32) -> io::Result<bool> {
     for task in fs::read_dir(format!("/proc/{pid}/task"))? {
-        let stat = gone_is_none(fs::read_to_string(task?.path().join("stat")))?.unwrap_or_default();
+        let stat = gone_is_none(paths::read_to_string(task?.path().join("stat")))?.unwrap_or_default();
         if stat_fields(&stat).is_some_and(|fields| fields.first() == Some(&"D")) {
             return Ok(true);
         }
     }
     Ok(false)
+}
+
+/// Returns the id of a process's thread. The kernel keeps 15 bytes of its name.
+pub fn thread_named(pid: u32, name: &str) -> Option<u32> {
+    let mut all =
+        fs::read_dir(format!("/proc/{pid}/task")).ok()?.filter_map(|it| it.ok()?.file_name().to_str()?.parse().ok());
+    all.find(|id| fs::read_to_string(format!("/proc/{pid}/task/{id}/comm")).is_ok_and(|it| it.trim_end() == name))
+}
+
+/// Returns whether a thread runs or waits for a processor.
+pub fn is_runnable(pid: u32, thread: u32) -> bool {
+    let stat = fs::read_to_string(format!("/proc/{pid}/task/{thread}/stat")).unwrap_or_default();
+    stat_fields(&stat).is_some_and(|fields| fields.first() == Some(&"R"))
 }
 
 /// Returns what a process is doing right now.

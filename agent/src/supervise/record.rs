@@ -5,6 +5,7 @@ use super::{
     SupervisorError, locks,
     process::{Identity, boot_id},
 };
+use crate::host::untrusted::paths;
 use rocketmq_agent_domain::{
     desired::launch::Launch,
     observed::{backoff::Backoff, ended, process::Exit},
@@ -142,7 +143,7 @@ impl Record {
     /// The record exists but cannot be read or parsed. Its process may be running.
     pub fn read(folder: &Path, instance: &InstanceName) -> Result<Option<Self>, SupervisorError> {
         let path = path(folder, instance);
-        let text = match fs::read(&path) {
+        let text = match paths::read(&path) {
             Ok(text) => text,
             Err(error) if error.kind() == io::ErrorKind::NotFound => return Ok(None),
             Err(source) => return Err(SupervisorError::Record { path, source }),
@@ -161,7 +162,7 @@ impl Record {
         file.write_all(&serde_json::to_vec(self)?)?;
         file.as_file().sync_all()?;
         file.persist(path(folder, &self.launch.instance)).map_err(|error| error.error)?;
-        fs::File::open(folder)?.sync_all()
+        paths::open(folder)?.sync_all()
     }
 }
 
@@ -173,7 +174,7 @@ pub(super) fn open(folder: &Path) -> Result<fs::File, SupervisorError> {
     let unusable = |source| SupervisorError::StateFolder { path: folder.to_owned(), source };
     fs::create_dir_all(folder).map_err(unusable)?;
     let path = folder.join("agent.lock");
-    let lock = fs::File::create(&path).map_err(unusable)?;
+    let lock = paths::create(&path).map_err(unusable)?;
     match locks::lock(&lock).map_err(unusable)? {
         true => Ok(lock),
         false => Err(SupervisorError::AnotherAgent { path }),
@@ -190,7 +191,7 @@ fn path(folder: &Path, instance: &InstanceName) -> PathBuf {
 /// The folder cannot be listed.
 pub(super) fn names(folder: &Path) -> io::Result<Vec<InstanceName>> {
     let mut names = Vec::new();
-    for entry in fs::read_dir(folder)? {
+    for entry in paths::read_dir(folder)? {
         let name = entry?.file_name();
         names.extend(name.to_str().and_then(|name| name.strip_suffix(".json")?.parse().ok()));
     }

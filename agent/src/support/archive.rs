@@ -1,5 +1,6 @@
 //! The archive: texts without their secrets, in one folder, readable by its owner alone.
 
+use crate::host::untrusted::paths;
 use crate::host::{clock, untrusted};
 use flate2::{Compression, read::GzDecoder, write::GzEncoder};
 use rocketmq_agent_domain::{
@@ -10,7 +11,6 @@ use rocketmq_agent_domain::{language::Text, vocabulary::blanked};
 use std::{
     fs::File,
     io::{self, Read, Seek, SeekFrom, Write},
-    os::unix::fs::OpenOptionsExt,
     path::{Component, Path, PathBuf},
 };
 use tar::{Builder, Header};
@@ -37,7 +37,7 @@ impl Archive {
     /// # Errors
     /// The file exists already, or cannot be created.
     pub fn create(path: &Path, folder: &str) -> io::Result<Self> {
-        let file = File::options().write(true).create_new(true).mode(0o600).open(path)?;
+        let file = paths::create_new(path, 0o600)?;
         Ok(Self::in_file(file, folder))
     }
 

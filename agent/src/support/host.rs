@@ -1,7 +1,8 @@
 //! The versions on this host, and what its journal says about RocketMQ.
 
 use crate::host::java;
-use std::{fs, process::Command};
+use crate::host::untrusted::paths;
+use std::process::Command;
 use sysinfo::System;
 
 /// The number of journal lines to keep, the newest ones.
@@ -9,7 +10,7 @@ const LINES: &str = "5000";
 
 /// Returns the versions of everything that matters, one per line.
 pub(super) fn versions() -> String {
-    let file = |path: &str| fs::read_to_string(path).map(|text| text.trim().to_owned()).unwrap_or_default();
+    let file = |path: &str| paths::read_to_string(path).map(|text| text.trim().to_owned()).unwrap_or_default();
     let told = |told: Option<String>| told.unwrap_or_else(|| "unknown".to_owned());
     let java = match java::find(None, |_| true) {
         Ok(java) => format!("{} ({})", java.full_version, java.home.display()),

@@ -3,6 +3,7 @@
 
 use super::Archive;
 use crate::{
+    host::untrusted::paths,
     host::{accounts::Account, unprivileged, untrusted},
     supervise::{self, process},
 };
@@ -73,7 +74,7 @@ pub(super) fn add(archive: &mut Archive, folder: &str, launch: &Launch, account:
 fn states(pid: u32) -> String {
     let tasks = fs::read_dir(format!("/proc/{pid}/task")).into_iter().flatten().flatten();
     let line = |task: fs::DirEntry| {
-        let read = |name| fs::read_to_string(task.path().join(name)).unwrap_or_default();
+        let read = |name| paths::read_to_string(task.path().join(name)).unwrap_or_default();
         let status = read("status");
         let [state, name] = ["State:", "Name:"].map(|key| field(&status, key).unwrap_or_default());
         format!("{}\t{state}\t{}\t{name}\n", task.file_name().display(), read("wchan"))

@@ -35,6 +35,19 @@ pub fn a_resync_on_a_disk_at_75_percent_deletes_no_message(lab: &mut Lab) {
     lab.receive_all("Backlog", "BacklogReader", &unread.concat());
 }
 
+pub fn no_archive_and_no_smoke_test_fills_a_disk_to_85_percent(lab: &mut Lab) {
+    let vm = lab.host("vm2");
+    fill_to(vm, 84);
+    let commands = [
+        format!("support --output /{DATA}/all.tgz"),
+        "support --output /run/all.tgz".to_owned(),
+        "smoke --rate 9".to_owned(),
+    ];
+    let codes = commands.map(|it| vm.exec(&["sh", "-c", &format!("rocketmq-agent {it}")]).status.code());
+    vm.ok(&["rm", &format!("/{DATA}/ballast")]);
+    assert_eq!((codes, vm.path(&format!("{DATA}/all.tgz")).exists()), ([1, 0, 1].map(Some), false));
+}
+
 pub fn a_long_copy_stops_no_master(lab: &mut Lab) {
     grow(lab, GROUP, 100);
     let (vm1, vm2, broker) = (lab.host("vm1"), lab.host("vm2"), master(lab, GROUP));
@@ -47,6 +60,10 @@ pub fn a_long_copy_stops_no_master(lab: &mut Lab) {
     // A send that waits in vain takes 3 s.
     let sends: Vec<bool> = (0..30).map(|_| is_acknowledged(lab, &broker, "Warm", "meanwhile".to_owned())).collect();
     let (flush, lag) = (key_of(lab, "vm1", GROUP, "flushDiskType"), lab.instance("vm2", GROUP).unwrap().lag);
+    until(LONG, "the copy says how long it takes", || {
+        lab.release.is_some()
+            || lab.instance("vm2", GROUP).unwrap().reasons.iter().any(|it| it.values.contains_key("minutes"))
+    });
     vm1.nft("delete table ip slow");
     assert_eq!(sends[10..], [true; 20]);
     assert!(flush.as_deref() == Some("SYNC_FLUSH") && lag.is_some_and(|lag| lag.0 > 20 << 20), "{flush:?} {lag:?}");

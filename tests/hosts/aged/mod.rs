@@ -102,6 +102,7 @@ pub fn suites() -> Vec<Suite<Lab>> {
             "full",
             with_small_disks(readme("5.5.0")),
             copies::a_resync_on_a_disk_at_75_percent_deletes_no_message,
+            copies::no_archive_and_no_smoke_test_fills_a_disk_to_85_percent,
             copies::a_long_copy_stops_no_master,
             copies::a_slave_that_was_stopped_past_the_retention_heals_by_itself,
         ),

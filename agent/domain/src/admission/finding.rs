@@ -173,12 +173,12 @@ findings! {
         "delete that folder when the slave is in sync"
         => "它正在从主机 {host} 重新复制全部消息；它的存储以前的内容在 {folder}",
         "从节点同步之后删除那个目录";
-    DIVERGED: "diverged",
+    DIVERGED: "diverged" [Risk],
         "its commit log and the one on host {host} contain different messages from offset {offset} on: the master's ends at {master}‹ (first different message stored {master_time})›, the slave's at {slave}‹ (stored {slave_time})›",
         "to keep the master's messages, run `rocketmq-agent resync {instance}` on the slave's host; the slave's old store is kept in a folder"
         => "它的 commit log 与主机 {host} 上的从偏移 {offset} 起不同：主节点的到 {master}‹（存储于 {master_time}）›，从节点的到 {slave}‹（存储于 {slave_time}）›",
         "以主节点的内容继续：在从节点的主机上运行 `rocketmq-agent resync {instance}`，从节点的存储会保留在一个目录里";
-    REWIND_HELD: "rewind-held",
+    REWIND_HELD: "rewind-held" [Risk, Alarm],
         "its log may have lost its end at {time}, and consumers may have skipped the next messages; moving them back replays {messages} messages or more",
         "run `rocketmq-agent rewind {instance}` to move them back, or add `--dismiss` to leave them"
         => "它的日志可能在 {time} 丢了末尾，消费者可能跳过了随后的消息；把它们退回会重复投递至少 {messages} 条消息",
@@ -188,7 +188,7 @@ findings! {
         "wait: the agent restarts this member to repair them, as soon as the cluster can spare it"
         => "它的 {topics}‹ 以及另外 {more} 个主题› 的队列给出的消息与主节点的不同",
         "请等待：集群承受得了时，agent 会重启这个成员来修复它们";
-    QUEUES_IN_DOUBT: "queues-in-doubt",
+    QUEUES_IN_DOUBT: "queues-in-doubt" [Risk, Alarm],
         "its queues of {topics}‹ and {more} more topics› have messages that its master's queues lack, and no deletion is certain",
         "to deliver them, run `rocketmq-agent group switchover {instance}`. To drop them, run `rocketmq-agent resync {instance}`"
         => "它的 {topics}‹ 以及另外 {more} 个主题› 的队列里有主节点的队列所没有的消息，而且不能确定主题被删除过",

@@ -1,9 +1,10 @@
 //! Counts the messages of some queues that consumer groups have not read. Pure.
 //!
-//! `unread` and `group remove` count over all that a master has. The judgement of an heir counts over the part that only
+//! `consumers`, `unread` and `group remove` count over all that a master has. The judgement of an heir counts over the part that only
 //! the master has.
 
 use super::offsets::Offsets;
+use crate::health::consumers::unread;
 use std::{collections::BTreeMap, ops::Range};
 
 /// Topic and queueId → the queue offsets of some messages.
@@ -29,9 +30,8 @@ pub fn backlogs(spans: &Spans, offsets: &Offsets) -> Vec<Backlog> {
             readers.map_while(|(entry, all)| Some((Some(entry.strip_prefix(&prefix)?), all.get(queue)))).collect();
         readers.extend(readers.is_empty().then_some((None, None)));
         for (group, offset) in readers {
-            let next = offset.map_or(span.start, |offset| span.start.max(*offset));
             let sum = sums.entry((topic, group)).or_default();
-            *sum = sum.saturating_add(u64::try_from(span.end.saturating_sub(next)).unwrap_or_default());
+            *sum = sum.saturating_add(unread(span, offset.copied().unwrap_or_default()));
         }
     }
     let found = sums.into_iter().filter(|(_, messages)| *messages > 0);

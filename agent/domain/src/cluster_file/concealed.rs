@@ -69,7 +69,7 @@ fn search(table: &DeTable<'_>, within: &str, found: &mut Vec<Hidden>) {
     }
 }
 
-fn is_harmless(within: &str, key: &str, value: &str) -> bool {
+pub(crate) fn is_harmless(within: &str, key: &str, value: &str) -> bool {
     if within == "environment" {
         return ["TZ", "LANG", "LC_ALL", "MALLOC_ARENA_MAX"].contains(&key);
     }

@@ -4,7 +4,7 @@
 mod acl;
 mod address;
 pub mod choices;
-mod concealed;
+pub(crate) mod concealed;
 mod edit;
 mod parse;
 pub mod problem;

@@ -297,6 +297,10 @@ pub fn jar(
         lines.push(("rocketmq.config.namesrvAddrs[0]", namesrvs.to_owned()));
         lines.push(("rocketmq.config.dataPath", folders.store().display().to_string()));
         lines.push(("rocketmq.config.loginRequired", jar.login.to_string()));
+        if topology.acl.is_some() && !jar.login {
+            // With the key, it would sign every visitor's request as the administrator.
+            return with_overrides(lines, &settings.config);
+        }
     }
     lines.extend(topology.acl.iter().flat_map(|acl| acl.jar(jar.role)));
     with_overrides(lines, &settings.config)
@@ -315,6 +319,25 @@ pub fn with_overrides(lines: Vec<(&str, String)>, config: &BTreeMap<String, Stri
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    #[allow(clippy::unwrap_used)]
+    fn only_a_dashboard_with_a_login_gets_the_administrators_key() {
+        use crate::desired::{HostFacts, Java, desired};
+        let has_key = |login| {
+            let text = include_str!("../../../../conf/examples/acl.toml").replace("login = true", login);
+            let topology = crate::topology::read(&text).unwrap();
+            let facts = HostFacts {
+                memory: crate::vocabulary::Size::mib(64 << 10),
+                java: Java { program: "/java".into(), release: 17 },
+            };
+            let host =
+                desired(&topology, &crate::placement::place(&topology, None).unwrap(), &topology.hosts[0].name, &facts)
+                    .unwrap();
+            host.files.iter().find(|it| it.text.contains("loginRequired")).unwrap().text.contains("secretKey")
+        };
+        assert_eq!(["login = true", ""].map(has_key), [true, false]);
+    }
 
     #[test]
     fn brokers_that_serve_their_metrics_have_a_port_each_unless_it_is_set() {

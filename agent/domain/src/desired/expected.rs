@@ -85,7 +85,7 @@ pub struct ExpectedBroker {
     pub in_sync: usize,
     /// What a sync master does without its slave. `None` for other brokers, and on 4.x without `broker.alone_on_4x`.
     pub replicas: Option<SyncPolicy>,
-    /// It starts with SYNC_FLUSH, and the agent switches a placed master online. `config` does not have these lines.
+    /// The agent chooses its flush mode, and switches a placed master online. `config` does not have these lines.
     pub manages_flush: bool,
     /// A process of 4.x may go on alone, if it was started with SYNC_FLUSH.
     pub alone_on_4x: bool,
@@ -150,13 +150,22 @@ impl ExpectedBroker {
     /// no broker for them.
     pub(super) fn added_lines(&self) -> String {
         let flush = match Flush::of(&self.config) {
+            _ if self.flushes_by_time() => flush::lines_of_slave(),
             _ if self.manages_flush => flush::lines(),
             Some(Flush::Sync) if self.alone_on_4x => flush::line_of_the_file(),
             _ => String::new(),
         };
         let skips = self.is_acting() && self.broker_id == MASTER_ID && !self.config.contains_key(SKIPS_HANDSHAKE);
         let keys = [self.retries_timers.then_some(timers::RETRY.name()), skips.then_some(SKIPS_HANDSHAKE)];
-        keys.into_iter().flatten().fold(flush, |lines, key| lines + &properties::line(key, "true"))
+        let batch = (self.manages_flush && !self.slaves().is_empty() && !self.config.contains_key(flush::BATCH.0))
+            .then_some(flush::BATCH);
+        let keys = keys.into_iter().flatten().map(|key| (key, "true")).chain(batch);
+        keys.fold(flush, |lines, (key, value)| lines + &properties::line(key, value))
+    }
+
+    /// Returns whether it starts with [`flush::lines_of_slave`].
+    pub fn flushes_by_time(&self) -> bool {
+        self.manages_flush && self.elections.is_none() && self.master().is_some() && !flush::has_timing(&self.config)
     }
 
     /// Returns the number of its group's timeline.

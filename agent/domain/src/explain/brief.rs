@@ -14,7 +14,7 @@ use crate::{
         verdict::Verdict,
     },
     language::Text,
-    observed::ended::finding::LOGS_DIFFER,
+    messages::Effect,
     vocabulary::{Line, Timestamp},
 };
 use serde::Serialize;
@@ -22,15 +22,6 @@ use std::time::Duration;
 
 /// The most groups that a line names.
 const NAMED: usize = 3;
-/// Findings that put stored messages at risk.
-const RISKS: [&str; 6] = [
-    finding::UNREAD_EXPIRES.id,
-    LOGS_DIFFER.id,
-    finding::LOG_GAP.id,
-    finding::NOT_REWOUND.id,
-    finding::TOPICS_LOST.id,
-    finding::ACKNOWLEDGED_ALONE.id,
-];
 
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]
 pub struct Brief {
@@ -72,7 +63,7 @@ impl Brief {
             .map(|it| &it.point)
             .filter(|it| report.verdict != Verdict::Ok || it.weight < Weight::Waits);
         Self {
-            service: in_words(&service).into(),
+            service: with_exception(in_words(&service), &service, &problems).into(),
             service_since: service.since,
             risk: risk(&service, &problems).map(Line::from),
             cause: first.map(|point| headline(point).into()),
@@ -161,6 +152,18 @@ fn in_words(service: &Service) -> Text {
     clauses([sending, reading, unseen]).unwrap_or_else(|| text!("no broker is known yet", "还不知道任何 broker"))
 }
 
+/// Adds what some clients suffer from although their groups serve.
+fn with_exception(words: Text, service: &Service, problems: &[Problem]) -> Text {
+    let mut points = problems.iter().flat_map(|it| [&it.point].into_iter().chain(&it.effects));
+    match points.find(|it| it.has(Effect::PartialOutage) && service.writable != Serves::No) {
+        Some(point) if point.cause.values.contains_key("topics") => {
+            text!("{words}; but {}", "{words}；但是{}", point.what)
+        }
+        Some(point) => text!("{words}; but {}", "{words}；但是 {}", headline(point)),
+        None => words,
+    }
+}
+
 fn risk(service: &Service, problems: &[Problem]) -> Option<Text> {
     let is_alone = |it: &GroupService| it.members > 1 && it.copies == Some(1);
     let new =
@@ -178,7 +181,7 @@ fn risk(service: &Service, problems: &[Problem]) -> Option<Text> {
             "{host} 的磁盘已满，RocketMQ 会提前删除消息"
         )
     });
-    let mut risks = points.filter(|point| RISKS.contains(&point.id.as_str()));
+    let mut risks = points.filter(|point| point.has(Effect::Risk));
     // The first clause says already that a master acknowledges alone.
     let found = risks.find(|point| new.is_none() || !finding::ACKNOWLEDGED_ALONE.is(&point.cause)).map(headline);
     clauses([new, unsure, stored, full, found])
@@ -198,6 +201,7 @@ pub fn headline(point: &Point) -> Text {
     match (&point.host, &point.instance) {
         (Some(host), Some(instance)) => text!("{host} {instance}: {what}", "{host} {instance}：{what}"),
         (Some(host), None) if !point.cause.values.contains_key("host") => text!("{host}: {what}", "{host}：{what}"),
+        (None, Some(group)) => text!("{group}: {what}", "{group}：{what}"),
         _ => what,
     }
 }

@@ -10,6 +10,7 @@ use crate::{
         service::{Member, members},
         sighting::Presence,
     },
+    messages::Effect,
     observed::ended::finding::ENDED_UNSEEN,
     vocabulary::{HostName, Role},
 };
@@ -24,28 +25,8 @@ pub struct Problem {
     pub effects: Vec<Point>,
 }
 
-/// What a broker finds while another member of its group is away.
-const OF_THE_GROUP: [&str; 13] = [
-    finding::MASTER_UNREACHABLE.id,
-    finding::SLAVE_UNREACHABLE.id,
-    finding::MEMBER_UNREACHABLE.id,
-    finding::NO_REPLICATION_OF_SLAVE.id,
-    finding::REPLICATION_SETTLING.id,
-    finding::NO_MASTER.id,
-    finding::TOO_FEW_IN_SYNC.id,
-    finding::MEMBER_NOT_IN_SYNC.id,
-    finding::SYNC_LOWERED.id,
-    finding::SYNC_STRICT.id,
-    finding::SYNC_NOT_LOWERED.id,
-    finding::ACKNOWLEDGED_ALONE.id,
-    finding::CUT_OFF.id,
-];
-/// What instances find while a controller is away.
-const OF_CONTROLLERS: [&str; 3] = [finding::CONTROLLER_UNREACHABLE.id, finding::NO_LEADER.id, finding::SYNC_UNKNOWN.id];
 /// A process that has run for this long is not late because of how the one before it ended.
 const RESTART: Duration = Duration::from_secs(60);
-/// States of an instance that another finding about it explains.
-const STATES: [&str; 3] = [finding::STOPPED.id, finding::STARTING.id, finding::NOT_ANSWERING.id];
 
 /// How near a point is to the origin of an incident, nearest first.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
@@ -97,10 +78,6 @@ fn is_silent_host(point: &Point) -> bool {
     finding::HOST_UNKNOWN.is(&point.cause) && point.host.is_some() && point.instance.is_none()
 }
 
-fn is_among(point: &Point, ids: &[&str]) -> bool {
-    ids.contains(&point.id.as_str())
-}
-
 impl Scene<'_> {
     fn member(&self, point: &Point) -> Option<&Member<'_>> {
         let place = point.host.as_ref().zip(point.instance.as_ref())?;
@@ -110,8 +87,8 @@ impl Scene<'_> {
     fn depth(&self, point: &Point) -> Depth {
         let member = self.member(point);
         let is_away = member.is_some_and(|it| it.answers == Serves::No);
-        let is_echo = is_among(point, &OF_THE_GROUP)
-            || is_among(point, &OF_CONTROLLERS)
+        let is_echo = point.has(Effect::GroupEcho)
+            || point.has(Effect::ControllerEcho)
             || finding::NAMESRV_UNREACHABLE.is(&point.cause);
         let presence = point.host.as_ref().and_then(|host| self.report.sightings.get(host)).map(|it| it.presence);
         match point.weight {
@@ -124,7 +101,7 @@ impl Scene<'_> {
             Weight::Notice => Depth::Other,
             // Something blocks a host on which nothing runs.
             _ if point.instance.is_none() && self.is_idle(point.host.as_ref()) => Depth::Absence,
-            _ if is_away && is_among(point, &STATES) => Depth::State,
+            _ if is_away && point.has(Effect::State) => Depth::State,
             _ if is_away => Depth::Absence,
             _ if member.is_some_and(|it| it.takes_sends == Some(Serves::No)) => Depth::Refusal,
             _ => Depth::Other,
@@ -147,26 +124,31 @@ impl Scene<'_> {
 
     fn explains(&self, depth: Depth, cause: &Point, effect: &Point) -> bool {
         let is_here = cause.host == effect.host;
-        let is_in_group = cause.instance == effect.instance && is_among(effect, &OF_THE_GROUP);
+        let is_in_group = cause.instance == effect.instance && effect.has(Effect::GroupEcho);
         if cause.id == effect.id && is_here && cause.what == effect.what {
             return true;
         }
+        if finding::DISK_DELETES.is(&cause.cause) && finding::DISK_NEARLY_FULL.is(&effect.cause) {
+            return is_here;
+        }
         if let Some(group) = group_of(&cause.cause) {
-            return finding::CONSUMER_BEHIND.is(&effect.cause) && group_of(&effect.cause) == Some(group);
+            let is_symptom = finding::CONSUMER_STUCK.is(&effect.cause) && cause.has(Effect::Alarm);
+            return (is_symptom || finding::CONSUMER_BEHIND.is(&effect.cause))
+                && group_of(&effect.cause) == Some(group);
         }
         if let Some(host) = cause.host.as_ref().filter(|_| is_silent_host(cause)) {
             return waits_for(effect, host) || depth == Depth::Host && self.follows_from_loss(effect, host);
         }
-        let is_its_state = is_here && (is_among(effect, &STATES) || effect.cause.is_of_previous_process());
+        let is_its_state = is_here && (effect.has(Effect::State) || effect.cause.is_of_previous_process());
         match (depth, self.member(cause).map(|it| it.role)) {
             (Depth::Absence, None) => {
                 is_its_state || cause.host.as_ref().is_some_and(|it| self.follows_from_loss(effect, it))
             }
             (Depth::Absence | Depth::State, _) if is_its_state => cause.instance == effect.instance,
             (Depth::Absence | Depth::State, Some(Role::Namesrv)) => finding::NAMESRV_UNREACHABLE.is(&effect.cause),
-            (Depth::Absence | Depth::State, Some(Role::Controller)) => is_among(effect, &OF_CONTROLLERS),
+            (Depth::Absence | Depth::State, Some(Role::Controller)) => effect.has(Effect::ControllerEcho),
             (Depth::Absence | Depth::State, _) => is_in_group,
-            (Depth::Echo, _) => is_in_group && is_among(cause, &OF_THE_GROUP),
+            (Depth::Echo, _) => is_in_group && cause.has(Effect::GroupEcho),
             _ => false,
         }
     }
@@ -177,12 +159,12 @@ impl Scene<'_> {
         let is_unseen = self.report.hosts.iter().any(|it| it.host == *host && it.report.is_none())
             && !self.report.sightings.contains_key(host);
         let has = |is_it: &dyn Fn(&Member) -> bool| is_unseen || there.iter().any(|it| is_it(it));
-        if let Some(named) = effect.cause.values.get("host").filter(|_| is_among(effect, &OF_THE_GROUP)) {
+        if let Some(named) = effect.cause.values.get("host").filter(|_| effect.has(Effect::GroupEcho)) {
             return *named == host.as_str();
         }
-        is_among(effect, &OF_THE_GROUP) && has(&|it| Some(it.instance) == effect.instance.as_ref())
+        effect.has(Effect::GroupEcho) && has(&|it| Some(it.instance) == effect.instance.as_ref())
             || finding::NAMESRV_UNREACHABLE.is(&effect.cause) && has(&|it| it.role == Role::Namesrv)
-            || is_among(effect, &OF_CONTROLLERS)
+            || effect.has(Effect::ControllerEcho)
     }
 }
 

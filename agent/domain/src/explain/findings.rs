@@ -1,6 +1,17 @@
-//! Lists the findings of all modules, for documents and tests.
+//! Lists the findings of all modules, and their effects.
 
-use crate::{admission, health, messages::Finding, observed, operations, plan, resend, rollout, scrub};
+use crate::{
+    admission, health,
+    messages::{Effect, Finding},
+    observed, operations, plan, resend, rollout, scrub,
+};
+use std::{collections::BTreeMap, sync::LazyLock};
+
+/// Returns the effects of an id. One that only a newer agent knows has none.
+pub fn effects(id: &str) -> &'static [Effect] {
+    static BY_ID: LazyLock<BTreeMap<&str, &[Effect]>> = LazyLock::new(|| all().map(|it| (it.id, it.effects)).collect());
+    BY_ID.get(id).copied().unwrap_or_default()
+}
 
 /// Returns every finding of every module.
 pub fn all() -> impl Iterator<Item = &'static Finding> {
@@ -35,6 +46,11 @@ mod tests {
     }
 
     #[test]
+    fn findings_with_one_id_have_the_same_effects() {
+        all().for_each(|it| assert_eq!(it.effects, effects(it.id), "{}", it.id));
+    }
+
+    #[test]
     fn both_languages_have_the_same_values_and_something_to_say() {
         for finding in all() {
             for (english, chinese) in finding.english.into_iter().zip(finding.chinese) {
@@ -56,7 +72,7 @@ mod tests {
     /// Rules of the cluster file are problems with a line number, not causes.
     #[test]
     fn every_id_of_reasons_and_warnings_is_explained() {
-        let explained = meaning::CHAPTERS.iter().take(7).flat_map(|it| it.meanings);
+        let explained = meaning::CHAPTERS.iter().take(8).flat_map(|it| it.meanings);
         let explained: BTreeSet<&str> = explained.map(|meaning| meaning.id).collect();
         let found: BTreeSet<&str> = all().map(|finding| finding.id).collect();
         assert_eq!(found, explained);

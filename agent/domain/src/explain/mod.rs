@@ -2,18 +2,20 @@
 //! it matters and what to do next. In: the report of the whole cluster. Out: [`Point`]s. [`meaning`] explains what each
 //! id means in general.
 
+pub mod answer;
 pub mod backlogs;
 pub mod brief;
 pub mod causes;
 pub mod changes;
+pub mod complaint;
 pub mod findings;
 pub mod meaning;
 pub mod notice;
+pub mod outside;
 mod promotion;
 mod silent_host;
 
 use crate::{
-    admission::finding::{QUEUES_IN_DOUBT, REWIND_HELD},
     health::{
         self,
         advice::named,
@@ -22,6 +24,7 @@ use crate::{
         turn::Verb,
     },
     language::Text,
+    messages::Effect,
     plan, rollout,
     vocabulary::{Cause, HostName, InstanceName, Line, Role, Timestamp, cause},
 };
@@ -153,6 +156,7 @@ fn of_host(host: &HostReport, own: Option<&HostReport>, points: &mut Vec<Point>)
     }
     let failures = host.config.notify_failures.iter();
     points.extend(failures.map(|cause| Point::new(Weight::Notice, Some(&host.host), None, cause, None)));
+    points.extend(host.expiring_certificates().map(|it| Point::new(Weight::Wrong, Some(&host.host), None, &it, None)));
     for instance in &host.instances {
         of_instance(&host.host, instance, points);
     }
@@ -168,8 +172,7 @@ fn of_instance(host: &HostName, it: &InstanceReport, points: &mut Vec<Point>) {
         |weight, cause: &Cause, since| points.push(Point::new(weight, Some(host), Some(&it.instance), cause, since));
     it.reasons.iter().for_each(|cause| put(weight, cause, it.state_since));
     let own = it.warnings.iter().filter(|cause| backlogs::group_of(cause).is_none());
-    // Messages wait for a person's decision, so that person must be notified.
-    let asks = |cause| REWIND_HELD.is(cause) || QUEUES_IN_DOUBT.is(cause);
+    let asks = |cause: &Cause| findings::effects(&cause.id).contains(&Effect::Alarm);
     own.for_each(|cause| put(if asks(cause) { Weight::Wrong } else { Weight::Notice }, cause, None));
     match &it.rollout {
         Some(turn) => {
@@ -193,6 +196,10 @@ fn of_instance(host: &HostName, it: &InstanceReport, points: &mut Vec<Point>) {
 }
 
 impl Point {
+    pub fn has(&self, effect: Effect) -> bool {
+        findings::effects(&self.id).contains(&effect)
+    }
+
     fn new(
         weight: Weight,
         host: Option<&HostName>,

@@ -9,7 +9,7 @@ use super::{
     cluster,
 };
 use crate::{
-    health::{cluster::ClusterReport, verdict::Verdict},
+    health::{cluster::ClusterReport, finding, verdict::Verdict},
     language::Language,
     vocabulary::Role,
 };
@@ -55,6 +55,18 @@ impl NotifiedState {
     /// Returns the masters: brokerName and host.
     pub fn masters(&self) -> impl Iterator<Item = (&str, &str)> {
         self.0.iter().filter_map(|entry| entry.strip_suffix(MASTER)?.split_once(' ')).map(|(host, group)| (group, host))
+    }
+
+    /// Returns whether a problem has ended only because what it warned of has happened.
+    fn has_worse(&self, entry: &str) -> bool {
+        let steps = [
+            (finding::UNREAD_EXPIRES, finding::UNREAD_DELETED),
+            (finding::DISK_NEARLY_FULL, finding::DISK_REFUSES),
+            (finding::DISK_DELETES, finding::DISK_REFUSES),
+        ];
+        steps.iter().any(|(from, to)| {
+            entry.strip_suffix(from.id).is_some_and(|place| self.0.contains(&format!("{place}{}", to.id)))
+        })
     }
 
     /// Returns the groups whose master moved since: brokerName and new host.
@@ -144,7 +156,8 @@ pub fn notice(report: &ClusterReport, told: &NotifiedState, format: Format, lang
     let now = NotifiedState::now(report).after(told);
     let moved = now.moved(told);
     let new: Vec<Point> = problems(report).into_iter().filter(|point| !told.0.contains(&key(point))).collect();
-    let over: Vec<&String> = told.0.difference(&now.0).filter(|entry| !entry.ends_with(MASTER)).collect();
+    let over: Vec<&String> =
+        told.0.difference(&now.0).filter(|entry| !entry.ends_with(MASTER) && !now.has_worse(entry)).collect();
     if new.is_empty() && over.is_empty() && moved.is_empty() {
         return None;
     }
@@ -218,6 +231,25 @@ mod tests {
         assert!(said["content"]["text"].as_str().unwrap().ends_with("Solved: vm9 broker-z gone"), "{said}");
         let said = notice(&report, &before, Format::Json, Language::Chinese).unwrap();
         assert_eq!((&said["over"], &said["new"]), (&json!(["vm9 broker-z gone"]), &json!([])));
+    }
+
+    #[test]
+    fn what_endangers_messages_is_notified_although_the_broker_is_ready() {
+        let (mut report, ids) = (report(), ["disk-deletes", "dispatch-stalled", "log-damaged", "no-history"]);
+        let (told, own) = (NotifiedState::now(&report), report.hosts[0].report.as_mut().unwrap());
+        own.instances[0].warnings.extend(ids.map(|id| crate::vocabulary::cause(id, "", "")));
+        own.certificates.extend(
+            [13, 15].map(|days| (format!("{days}.pem").into(), own.at + std::time::Duration::from_secs(days * 86_400))),
+        );
+        let said = notice(&report, &told, Format::Json, Language::English).unwrap();
+        let new = Vec::from_iter(said["new"].as_array().unwrap().iter().map(|it| it["id"].as_str().unwrap()));
+        assert_eq!(new, ["certificate-expires", ids[0], ids[1], ids[2]]);
+    }
+
+    #[test]
+    fn a_warning_that_has_come_true_is_not_solved() {
+        let now = NotifiedState(["Billing unread-deleted".to_owned()].into());
+        assert_eq!(["Billing unread-expires", "Audit unread-expires"].map(|it| now.has_worse(it)), [true, false]);
     }
 
     #[test]

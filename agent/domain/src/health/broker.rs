@@ -14,9 +14,12 @@ use super::{
     topics,
 };
 use crate::{
-    cluster_file::choices::SyncPolicy,
+    cluster_file::{choices::SyncPolicy, concealed::is_harmless},
     desired::{ExpectedBroker, Instance, Partner, send_fence},
-    rocketmq::online::{IN_SYNC_REPLICAS, OnlineKey, PERMISSION, SEND_QUEUE},
+    rocketmq::{
+        flush,
+        online::{IN_SYNC_REPLICAS, OnlineKey, PERMISSION, SEND_QUEUE},
+    },
     vocabulary::{Cause, Fact, Role, Size},
 };
 use std::fmt::Display;
@@ -113,21 +116,36 @@ fn judge_config(expected: &ExpectedBroker, facts: &BrokerFacts, report: &mut Ins
         } else if key == OnlineKey::BrokerRole.name() && by_role && report.sync_lowered == Some(true) {
             findings.reasons.push(finding::SYNC_LOWERED_BY_ROLE.with(&[]));
         } else if found != Some(wanted) && !expected.is_of_quorum(key) {
-            let found = found.map_or("nothing".to_owned(), |value| format!("\"{value}\""));
-            let values: [(&str, &dyn Display); 3] = [("key", key), ("found", &found), ("wanted", wanted)];
-            findings.reasons.push(finding::CONFIG_DIFFERS.with(&values));
+            findings.reasons.push(difference(expected, key, found, wanted));
         }
     }
     if durability::is_exposed(expected, effective) {
         findings.warnings.push(finding::FLUSH_EXPOSED.with(&[("instance", &report.instance)]));
     }
     for (key, default) in &expected.unnamed {
-        let is_from_agent = |found: &str| *key == OnlineKey::WaitTimeMillsInSendQueue && found == SEND_QUEUE[1];
+        let own = [(OnlineKey::WaitTimeMillsInSendQueue.name(), SEND_QUEUE[1]), (flush::LEAST_PAGES, "0")];
+        let is_from_agent = |found: &str| own.contains(&(key.name(), found));
         if let Some(found) = effective.get(key.name()).filter(|found| *found != default && !is_from_agent(found)) {
             let values: [(&str, &dyn Display); 3] = [("key", &key.name()), ("found", found), ("default", default)];
             findings.warnings.push(finding::CONFIG_UNNAMED.with(&values));
         }
     }
+}
+
+/// Reports are public, so this quotes only values that are known to be harmless.
+pub(super) fn difference(expected: &ExpectedBroker, key: &str, found: Option<&String>, wanted: &str) -> Cause {
+    let is_online = expected.live.keys().any(|it| it.name() == key);
+    let is_public =
+        is_online || ["namesrvAddr", "brokerIP1", "brokerIP2", "brokerName", "brokerClusterName"].contains(&key);
+    let shown =
+        |value: &str| if is_public || is_harmless("config", key, value) { value.to_owned() } else { "…".to_owned() };
+    let line = found.filter(|_| is_online).map(|value| format!("{key} = \"{value}\""));
+    finding::CONFIG_DIFFERS.with_known(&[
+        ("key", Some(&key)),
+        ("found", Some(&found.map_or("nothing".to_owned(), |value| format!("\"{}\"", shown(value))))),
+        ("wanted", Some(&shown(wanted))),
+        ("line", line.as_ref().map(|it| it as _)),
+    ])
 }
 
 /// Warns that sends to a sync master fail while too few slaves replicate, unless the agent lowers `inSyncReplicas` by
@@ -300,7 +318,8 @@ impl Pair<'_> {
             findings.reasons.push(finding::SLAVE_AHEAD.with(&[("ahead", &Size(slave_max - master_max))]));
         } else if !lag.is_within(self.expected.max_lag) {
             let finding = if is_slave { finding::LAGGING_SLAVE } else { finding::LAGGING_MASTER };
-            return Some(finding.with_known(&[("lag", Some(&lag)), ("limit", Some(&self.expected.max_lag)), on]));
+            let left = ("minutes", self.facts.minutes_left.as_ref().map(|it| it as _));
+            return Some(finding.with_known(&[("lag", Some(&lag)), ("limit", Some(&self.expected.max_lag)), on, left]));
         }
         None
     }

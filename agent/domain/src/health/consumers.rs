@@ -1,17 +1,21 @@
 //! How far consumer groups are behind, and which of them need a person. In: a group's offsets on one broker, seen again
 //! and again. Out: a [`Backlog`] for each topic, and warnings. A backlog never makes a broker unready.
 
-use super::finding;
+use super::{finding, readers::Readers};
 use crate::{
     messages::Finding,
     topology::Thresholds,
     vocabulary::{Cause, Line, Timestamp},
 };
 use serde::{Deserialize, Serialize};
-use std::{cmp::Reverse, collections::BTreeMap, fmt::Display, time::Duration};
+use std::{cmp::Reverse, collections::BTreeMap, fmt::Display, ops::Range, time::Duration};
 
 /// Every finding about a consumer group, the worst first.
-pub const FINDINGS: [Finding; 6] = [
+pub const FINDINGS: [Finding; 10] = [
+    finding::SUBSCRIPTIONS_DIFFER,
+    finding::SAME_CLIENT_ID,
+    finding::QUEUES_UNREAD,
+    finding::UNREAD_DELETED,
     finding::UNREAD_EXPIRES,
     finding::CONSUMER_STUCK,
     finding::CONSUMER_ABSENT,
@@ -25,13 +29,24 @@ const REPORTED: usize = 50;
 const RETRIES: &str = "%RETRY%";
 pub const DEAD_LETTERS: &str = "%DLQ%";
 
+/// Counts the stored messages of a queue that a group has not got. Every count of unread messages ends here.
+pub fn unread(stored: &Range<i64>, offset: i64) -> u64 {
+    u64::try_from(stored.end.saturating_sub(offset.max(stored.start))).unwrap_or_default()
+}
+
 /// One queue, as a consumer group has read it.
-#[derive(Debug, Clone, PartialEq, Eq)]
+#[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct Progress {
     pub topic: String,
     pub queue: u32,
     /// The next message that the group reads.
     pub offset: i64,
+    /// The group has committed that offset.
+    pub has_offset: bool,
+    /// No route offers the queue to consumers.
+    pub is_hidden: bool,
+    /// The queue's first message; 0 if the group is known to be past it.
+    pub start: i64,
     /// The end of the queue.
     pub end: i64,
     /// When the last message that it has read was stored.
@@ -40,7 +55,7 @@ pub struct Progress {
 
 impl Progress {
     pub fn lag(&self) -> u64 {
-        u64::try_from(self.end.saturating_sub(self.offset)).unwrap_or_default()
+        unread(&(self.start..self.end), self.offset)
     }
 }
 
@@ -51,7 +66,7 @@ pub struct Backlog {
     /// The consumer group.
     pub group: Line,
     pub topic: Line,
-    /// Messages, as `mqadmin consumerProgress` counts them.
+    /// The stored messages that it has not got.
     pub lag: u64,
     /// The age of the oldest unread message. Below a minute it is an upper bound.
     pub lag_seconds: Option<u64>,
@@ -71,6 +86,14 @@ pub struct Backlog {
     pub max_seconds: Option<u64>,
     /// The cluster file wants no findings about the group.
     pub is_quiet: bool,
+    /// The part of `lag` in queues that no consumer can read.
+    pub unreadable: u64,
+    /// The group broadcasts, so its offsets on the broker mean nothing.
+    pub broadcasts: bool,
+    /// Members that subscribe differently to the topic, with their addresses.
+    pub subscribers: Option<Line>,
+    /// A client id of several members, with their addresses.
+    pub twins: Option<Line>,
 }
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -84,6 +107,9 @@ pub enum Kind {
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum Standing {
+    SubscriptionsDiffer,
+    SameClientId,
+    Unreadable,
     Expiring,
     Stuck,
     Expired,
@@ -91,12 +117,17 @@ pub enum Standing {
     FarBehind,
     DeadLetters,
     Behind,
+    Broadcasting,
     UpToDate,
 }
 
 impl Display for Standing {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
         f.pad(&match self {
+            Self::SubscriptionsDiffer => text!("subscriptions differ", "订阅不一致"),
+            Self::SameClientId => text!("same client id", "client id 相同"),
+            Self::Unreadable => text!("unreadable queues", "队列不可读"),
+            Self::Broadcasting => text!("broadcasting", "广播"),
             Self::Expiring => text!("expires soon", "即将过期"),
             Self::Stuck => text!("stuck", "停滞"),
             Self::Expired => text!("expired unread", "未读已过期"),
@@ -130,7 +161,11 @@ impl Backlog {
 
     pub fn standing(&self) -> Standing {
         match self {
-            Self { lag: 0, .. } => Standing::UpToDate,
+            Self { broadcasts: true, .. } => Standing::Broadcasting,
+            Self { subscribers: Some(_), .. } => Standing::SubscriptionsDiffer,
+            Self { twins: Some(_), .. } => Standing::SameClientId,
+            Self { unreadable: 1.., .. } => Standing::Unreadable,
+            Self { lag: 0, has_expired: false, .. } => Standing::UpToDate,
             _ if self.kind() == Kind::DeadLetters => Standing::DeadLetters,
             Self { expires_in: Some(_), has_expired: false, .. } => Standing::Expiring,
             Self { stuck_since: Some(_), .. } => Standing::Stuck,
@@ -153,7 +188,11 @@ impl Backlog {
     pub fn has(&self, found: &Finding) -> bool {
         let is_crossed = match *found {
             _ if self.kind() == Kind::DeadLetters => *found == finding::DEAD_LETTERS && self.has_too_many(),
-            finding::UNREAD_EXPIRES => self.standing() == Standing::Expiring,
+            finding::SUBSCRIPTIONS_DIFFER => return self.subscribers.is_some() && !self.is_quiet,
+            finding::SAME_CLIENT_ID => return self.twins.is_some() && !self.is_quiet,
+            finding::UNREAD_DELETED => return self.has_expired && !self.is_quiet,
+            finding::QUEUES_UNREAD => self.unreadable > 0,
+            finding::UNREAD_EXPIRES => self.expires_in.is_some() && !self.has_expired,
             finding::CONSUMER_STUCK => self.stuck_since.is_some(),
             finding::CONSUMER_ABSENT => self.absent_since.is_some(),
             finding::CONSUMER_BEHIND => self.has_too_many(),
@@ -166,13 +205,14 @@ impl Backlog {
     /// Returns a finding about it. `more` other backlogs have the same.
     pub fn cause(&self, found: &Finding, more: usize) -> Cause {
         let hours = self.expires_in.unwrap_or_default().div_ceil(3600).max(1);
-        // Clients choose the name, and an operator pastes the command into a shell.
-        let is_plain = self.group.chars().all(|sign| sign.is_ascii_alphanumeric() || "%_-".contains(sign));
         found.with_known(&[
             ("group", Some(&self.group)),
             ("topic", Some(&self.topic)),
-            ("argument", (is_plain && !self.group.starts_with('-')).then_some(&self.group as _)),
+            ("argument", is_argument(&self.group).then_some(&self.group as _)),
             ("lag", Some(&self.lag)),
+            ("unreadable", (self.unreadable > 0).then_some(&self.unreadable as _)),
+            ("subscribers", self.subscribers.as_ref().map(|it| it as _)),
+            ("twins", self.twins.as_ref().map(|it| it as _)),
             ("hours", self.expires_in.map(|_| &hours as _)),
             ("max_lag", self.max_lag.as_ref().map(|it| it as _)),
             ("max_seconds", self.max_seconds.as_ref().map(|it| it as _)),
@@ -187,6 +227,11 @@ impl Backlog {
         let is_near = |all: &Duration| all.saturating_sub(age) <= thresholds.expires_within.unwrap_or(*all / 4);
         self.expires_in = retention.filter(is_near).map(|all| all.saturating_sub(age).as_secs());
     }
+}
+
+/// Returns whether a name is safe in a command. Clients choose it, and an operator pastes the command into a shell.
+pub fn is_argument(name: &str) -> bool {
+    name.chars().all(|sign| sign.is_ascii_alphanumeric() || "%_-".contains(sign)) && !name.starts_with('-')
 }
 
 /// Sorts backlogs, the worst first.
@@ -212,7 +257,11 @@ pub fn merged(backlogs: impl IntoIterator<Item = Backlog>) -> Vec<Backlog> {
     let first = |a: Option<u64>, b: Option<u64>| a.into_iter().chain(b).min();
     let mut sums: BTreeMap<(Line, Line), Backlog> = BTreeMap::new();
     for it in backlogs {
-        let sum = sums.entry((it.group.clone(), it.topic.clone())).or_insert_with(|| Backlog { lag: 0, ..it.clone() });
+        let sum = sums.entry((it.group.clone(), it.topic.clone())).or_insert_with(|| Backlog {
+            lag: 0,
+            unreadable: 0,
+            ..it.clone()
+        });
         sum.lag = sum.lag.saturating_add(it.lag);
         sum.lag_seconds = sum.lag_seconds.max(it.lag_seconds);
         // A consumer connects to every broker.
@@ -221,6 +270,10 @@ pub fn merged(backlogs: impl IntoIterator<Item = Backlog>) -> Vec<Backlog> {
         sum.absent_since = sum.absent_since.into_iter().chain(it.absent_since).min();
         sum.expires_in = first(sum.expires_in, it.expires_in);
         sum.has_expired |= it.has_expired;
+        sum.unreadable = sum.unreadable.saturating_add(it.unreadable);
+        sum.broadcasts |= it.broadcasts;
+        sum.subscribers = sum.subscribers.take().or(it.subscribers);
+        sum.twins = sum.twins.take().or(it.twins);
     }
     let mut all: Vec<Backlog> = sums.into_values().collect();
     sort(&mut all);
@@ -244,6 +297,7 @@ pub struct Reading {
     pub is_active: bool,
     /// Its connections, if the broker was asked.
     pub connections: Option<u64>,
+    pub readers: Readers,
 }
 
 /// Since when each queue of one consumer group has had unread messages at its offset, and whether the group had consumers.
@@ -260,20 +314,30 @@ impl Stillness {
         let reads = reading.is_active || reading.queues.iter().any(has_moved);
         let consumers = reading.connections.filter(|count| *count > 0 || !reads);
         let is_present = reads || consumers.is_some_and(|count| count > 0);
-        let backlogs = reading.queues.iter().map(|it| {
-            let same = before.get(&key(it)).filter(|(offset, was, _)| (*offset, *was) == (it.offset, is_present));
-            let since = (it.lag() > 0 && (is_present || consumers.is_some())).then(|| same.map_or(now, |it| it.2));
-            self.0.extend(since.map(|since| (key(it), (it.offset, is_present, since))));
-            let after = |limit: Duration| since.filter(|since| now.since(*since) >= limit);
-            Backlog {
-                consumers,
-                stuck_since: after(thresholds.stuck_after).filter(|_| is_present),
-                absent_since: thresholds.absent_after.and_then(after).filter(|_| !is_present),
-                ..Backlog::new(group, &it.topic, it.lag(), thresholds)
-            }
-        });
+        let readers = &reading.readers;
+        let backlogs =
+            reading.queues.iter().filter(|it| readers.broadcasts || readers.waits_for(&it.topic)).map(|it| {
+                if readers.broadcasts {
+                    return Backlog { consumers, broadcasts: true, ..Backlog::new(group, &it.topic, 0, thresholds) };
+                }
+                let same = before.get(&key(it)).filter(|(offset, was, _)| (*offset, *was) == (it.offset, is_present));
+                let since = (it.lag() > 0 && (is_present || consumers.is_some())).then(|| same.map_or(now, |it| it.2));
+                self.0.extend(since.map(|since| (key(it), (it.offset, is_present, since))));
+                let after = |limit: Duration| since.filter(|since| now.since(*since) >= limit);
+                Backlog {
+                    consumers,
+                    has_expired: it.has_offset && it.offset < it.start,
+                    unreadable: if it.is_hidden { it.lag() } else { 0 },
+                    stuck_since: after(thresholds.stuck_after).filter(|_| is_present),
+                    absent_since: thresholds.absent_after.and_then(after).filter(|_| !is_present),
+                    ..Backlog::new(group, &it.topic, it.lag(), thresholds)
+                }
+            });
         let mut backlogs = merged(backlogs);
-        backlogs.retain(|it| it.lag > 0 || it.kind() == Kind::Messages);
+        backlogs.retain(|it| it.lag > 0 || it.has_expired || it.kind() == Kind::Messages);
+        for it in backlogs.iter_mut().filter(|it| it.kind() == Kind::Messages) {
+            (it.subscribers, it.twins) = (readers.disagreement(&it.topic), readers.twins());
+        }
         backlogs
     }
 }

@@ -13,17 +13,23 @@ const NEARLY: f64 = 0.80;
 /// The agent warns if a disk will be full in less time than this: one day to react.
 const SOON_MINUTES: u64 = 24 * 60;
 
+/// Returns the findings for a disk of which this part is used, the worst first.
+pub fn of_use(used: Option<f64>) -> Vec<Cause> {
+    let used = used.unwrap_or_default();
+    let found: &[_] = match () {
+        () if used >= DISK_REFUSES => &[finding::DISK_REFUSES],
+        () if used >= DELETES => &[finding::DISK_DELETES, finding::DISK_NEARLY_FULL],
+        () if used >= NEARLY => &[finding::DISK_NEARLY_FULL],
+        () => &[],
+    };
+    found.iter().map(|it| it.with(&[("percent", &(used * 100.0).floor())])).collect()
+}
+
 pub(super) fn judge_disk(runtime: &Runtime, findings: &mut Findings) {
     findings.reasons.extend(runtime.has_failed_disk.then(|| finding::DISK_FAILED.with(&[])));
     let Some(used) = runtime.disk_used else { return };
     let percent = (used * 100.0).floor();
-    if used >= DISK_REFUSES {
-        findings.reasons.push(finding::DISK_REFUSES.with(&[("percent", &percent)]));
-    } else if used >= DELETES {
-        findings.warnings.push(finding::DISK_DELETES.with(&[("percent", &percent)]));
-    } else if used >= NEARLY {
-        findings.warnings.push(finding::DISK_NEARLY_FULL.with(&[("percent", &percent)]));
-    }
+    if used >= DISK_REFUSES { &mut findings.reasons } else { &mut findings.warnings }.extend(of_use(Some(used)));
     if let Some(filling) = runtime.filling.filter(|filling| filling.minutes < SOON_MINUTES) {
         let speed = format!("{:.1}", filling.per_hour * 100.0);
         let (unit, left) = match filling.minutes {
@@ -43,7 +49,7 @@ pub fn must_hand_over(it: &InstanceReport) -> bool {
 pub fn can_take_over(it: &InstanceReport) -> bool {
     let deletes =
         |cause: &Cause| cause.values.get("percent").and_then(|it| it.parse::<f64>().ok()) >= Some(DELETES * 100.0);
-    it.is_ready() && !it.warnings.iter().any(|cause| finding::DISK_DELETES.is(cause) && deletes(cause))
+    it.is_ready() && !it.warnings.iter().any(|cause| finding::DISK_NEARLY_FULL.is(cause) && deletes(cause))
 }
 
 #[cfg(test)]
@@ -77,7 +83,7 @@ mod tests {
         assert_eq!(found(None), (vec![], vec![]));
         assert_eq!(found(Some(0.799)), (vec![], vec![]));
         assert!(found(Some(0.8)).1[0].starts_with("its disk is 80 % full; at 90 %"));
-        assert!(found(Some(0.899)).1[0].contains("deletes messages before they expire"));
+        assert!(found(Some(0.899)).1[0].contains("deletes its oldest messages before they expire"));
         assert!(found(Some(0.9)).0[0].starts_with("its disk is 90 % full; from 90 % on RocketMQ accepts no messages"));
     }
 }

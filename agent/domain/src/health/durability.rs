@@ -166,4 +166,5 @@ pub(super) fn is_exposed(expected: &ExpectedBroker, running: &BTreeMap<String, S
         && !flush::is_switchable(running)
         && Flush::of(running) == Some(Flush::Async)
         && !flush::has_pool(running)
+        && !(expected.flushes_by_time() && running.get(flush::LEAST_PAGES).is_some_and(|pages| pages == "0"))
 }

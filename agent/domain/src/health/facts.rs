@@ -72,6 +72,8 @@ pub struct PairFacts {
     pub ha_reconnects: usize,
     /// How long the master has had data that the slave lacks; `None` if one of the two log ends is unknown.
     pub behind_for: Option<Duration>,
+    /// When it will have caught up.
+    pub minutes_left: Option<u64>,
     /// What the other member answered if it does not accept this host's credential.
     pub unauthorized: Option<String>,
 }

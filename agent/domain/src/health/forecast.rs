@@ -28,6 +28,14 @@ pub struct Filling {
     pub minutes: u64,
 }
 
+/// Above 75 % RocketMQ deletes expired files at any hour (`diskMaxUsedSpaceRatio`). A disk beyond this has none left.
+const RELIEVED: f64 = 0.77;
+
+/// Returns whether retention will end a disk's growth: the log's oldest message is as old as it may get.
+pub fn is_relieved(used: f64, oldest: Duration, retention: Duration) -> bool {
+    used < RELIEVED && oldest >= retention
+}
+
 impl DiskTrend {
     /// Takes in how full the disk is at `now`, by any clock that does not go back. Returns `None` if the disk does not
     /// fill, is already too full, or was not watched for long enough.
@@ -74,6 +82,12 @@ mod tests {
     fn seen(used: impl Fn(u64) -> f64, minutes: u64) -> Option<Filling> {
         let mut trend = DiskTrend::default();
         (0..=minutes).map(|minute| trend.see(MINUTE * minute as u32, used(minute))).last().flatten()
+    }
+
+    #[test]
+    fn the_daily_growth_of_a_log_at_its_full_age_is_no_warning() {
+        let of = |used, hours: u32| is_relieved(used, 60 * hours * MINUTE, 60 * 72 * MINUTE);
+        assert_eq!([of(0.74, 90), of(0.74, 30), of(0.78, 90)], [true, false, false]);
     }
 
     #[test]

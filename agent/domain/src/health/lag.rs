@@ -7,17 +7,30 @@ use std::{collections::VecDeque, time::Duration};
 /// least an hour.
 const EVERY: Duration = Duration::from_secs(5);
 const MOST: usize = 720;
+/// The pace of a copy is taken over at least and at most this time.
+const PACE: [Duration; 2] = [Duration::from_secs(10), Duration::from_secs(60)];
 
 /// Past ends of the master's log, each with its time.
 #[derive(Debug, Clone, Default)]
 pub struct LagClock {
     ends: VecDeque<(Duration, u64)>,
+    /// The lag in bytes during the last minute.
+    lags: VecDeque<(Duration, u64)>,
 }
 
 impl LagClock {
+    /// Returns the minutes until the slave has caught up at its recent pace; `None` unless its lag shrinks.
+    pub fn minutes_left(&self) -> Option<u64> {
+        let (&(then, most), &(now, lag)) = (self.lags.iter().max_by_key(|it| it.1)?, self.lags.back()?);
+        let time = Some(now.saturating_sub(then)).filter(|time| *time >= PACE[0] && lag > 0)?;
+        Some(lag.saturating_mul(time.as_secs()).checked_div(most - lag)? / 60 + 1)
+    }
+
     /// Takes in both ends at `now`, by any clock that does not go back, and returns how long the slave has been behind.
     /// If the missing data is older than the notes, the true lag is longer.
     pub fn see(&mut self, now: Duration, master_end: u64, slave_end: u64) -> Duration {
+        self.lags.retain(|(at, _)| now.saturating_sub(*at) <= PACE[1]);
+        self.lags.push_back((now, master_end.saturating_sub(slave_end)));
         // A master that lost the end of its log starts over.
         if self.ends.back().is_some_and(|(_, end)| *end > master_end) {
             self.ends.clear();
@@ -44,6 +57,17 @@ mod tests {
     /// Takes in both ends at this second and returns the seconds of lag.
     fn see(clock: &mut LagClock, (now, master, slave): (u64, u64, u64)) -> u64 {
         clock.see(Duration::from_secs(now), master, slave).as_secs()
+    }
+
+    #[test]
+    fn the_time_left_allows_for_what_the_master_gains() {
+        let left = |gain: u64| {
+            let mut clock = LagClock::default();
+            (0..=100)
+                .for_each(|second| _ = clock.see(Duration::from_secs(second), 10_000 + gain * second, 10 * second));
+            clock.minutes_left()
+        };
+        assert_eq!([0, 5, 10].map(left), [Some(16), Some(32), None]);
     }
 
     #[test]

@@ -309,7 +309,18 @@ pub struct HostReport {
     pub operations: Vec<OperationReport>,
 }
 
+/// A certificate with fewer days left is a finding.
+const CERTIFICATE_DAYS: u64 = 14;
+
 impl HostReport {
+    pub fn expiring_certificates(&self) -> impl Iterator<Item = Cause> {
+        self.certificates.iter().filter_map(|(file, end)| {
+            let days = end.since(self.at).as_secs() / 86_400;
+            let found = if *end <= self.at { finding::CERTIFICATE_EXPIRED } else { finding::CERTIFICATE_EXPIRES };
+            (days < CERTIFICATE_DAYS).then(|| found.with(&[("file", file), ("days", &(days + 1))]))
+        })
+    }
+
     /// Returns why two hosts cannot work together: they have different cluster files or placements.
     pub(crate) fn difference(&self, other: &Self) -> Option<Finding> {
         let (ours, theirs) = (&self.config.config_hosts, &other.config.config_hosts);

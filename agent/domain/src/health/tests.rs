@@ -52,6 +52,7 @@ fn in_sync() -> PairFacts {
         partner: Fact::Known(PartnerFacts { min_offset: Some(0), max_offset: 1000 }),
         ha_connection: Fact::Known(HaConnection::Standing),
         ha_reconnects: 1,
+        minutes_left: None,
         behind_for: Some(Duration::ZERO),
         unauthorized: None,
     }
@@ -88,6 +89,18 @@ fn judged(mode: &str, name: &str, change: impl FnOnce(&mut BrokerFacts)) -> Inst
 
 fn ids(causes: &[Cause]) -> Vec<&str> {
     causes.iter().map(|cause| cause.id.as_str()).collect()
+}
+
+#[test]
+fn a_differing_value_is_quoted_only_if_it_is_known_to_be_harmless() {
+    let expected = instance("2m-2s-sync", "broker-a").broker.unwrap();
+    let quotes = |key, value: &str| {
+        format!("{:?}", broker::difference(&expected, key, Some(&value.to_owned()), value)).contains(value)
+    };
+    assert_eq!(
+        [quotes("maxMessageSize", "8388608"), quotes("metricsGrpcExporterHeader", "auth:hunter2")],
+        [true, false]
+    );
 }
 
 #[test]

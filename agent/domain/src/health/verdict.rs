@@ -11,6 +11,7 @@ use super::{
     service::{GroupService, Service},
 };
 use crate::{
+    messages::Effect,
     topology::Mode,
     vocabulary::{Cause, Role},
 };
@@ -28,17 +29,8 @@ pub enum Verdict {
     Down,
 }
 
-/// Reasons why a master that answers accepts no messages.
-const REFUSES: [&str; 7] = [
-    finding::NEW_MASTER.id,
-    finding::DRAINED.id,
-    finding::DISK_REFUSES.id,
-    finding::DISK_FAILED.id,
-    finding::SENDS_HELD.id,
-    finding::LOG_GAP.id,
-    finding::READ_ONLY.id,
-];
-/// Also such a reason, but only where controllers say who is in sync. A DLedger group is only seen from outside.
+/// A master with this reason takes no sends, but only where controllers say who is in sync. A DLedger group is only seen
+/// from outside.
 const TOO_FEW: &str = finding::TOO_FEW_IN_SYNC.id;
 /// Findings with which a group may have a master that this member's host does not see.
 const MAY_HAVE_MASTER: [&str; 2] = [finding::MASTERS_DIFFER.id, finding::TWO_CLAIMANTS.id];
@@ -63,7 +55,11 @@ pub fn refuses_sends(report: &HostReport, instance: &InstanceReport) -> Option<b
 pub(super) fn takes_messages(mode: Mode, instance: &InstanceReport, answers: Serves) -> Option<Serves> {
     let has = |id: &str| instance.reasons.iter().any(|cause| cause.id == id);
     let by_controllers = mode.has_controllers();
-    let refuses = !instance.fences.is_empty() || REFUSES.into_iter().any(has) || (by_controllers && has(TOO_FEW));
+    let is_refusal = |cause: &Cause| {
+        finding::ALL.into_iter().flatten().any(|it| it.effects.contains(&Effect::NoSends) && it.is(cause))
+    };
+    let refuses =
+        !instance.fences.is_empty() || instance.reasons.iter().any(is_refusal) || (by_controllers && has(TOO_FEW));
     match (instance.role, answers) {
         (Role::Master, Serves::Yes) if refuses => Some(Serves::No),
         (Role::Master, answers) => Some(answers),
@@ -161,7 +157,7 @@ mod tests {
 
     #[test]
     fn with_no_master_that_takes_messages_it_is_down_and_one_is_enough() {
-        for id in REFUSES {
+        for id in ["new-master", "drained", "disk-full", "disk-read-only", "sends-held", "log-gap", "read-only"] {
             let mut views = pair();
             let refuse = |it: &mut InstanceReport| {
                 it.state = State::NotReady;

@@ -7,12 +7,34 @@ use crate::{
 };
 use std::{collections::BTreeMap, fmt::Display};
 
+/// What a finding means for clients and for messages, and what it follows from. The verdict, the first lines of `status`,
+/// the folding of effects and the notifications all read this.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum Effect {
+    /// A master that is not ready for this reason takes no sends.
+    NoSends,
+    /// Some clients cannot send or do not get their messages, although their broker serves.
+    PartialOutage,
+    /// Stored messages are at risk.
+    Risk,
+    /// A person must act, even if the instance stays ready.
+    Alarm,
+    /// A broker finds this while another member of its group is away.
+    GroupEcho,
+    /// An instance finds this while a controller is away.
+    ControllerEcho,
+    /// A state of an instance, which another finding about it explains.
+    State,
+}
+
 /// A finding and its fix. `{name}` stands for a value. The part between `‹` and `›` is left out if one of its values is
 /// missing.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Finding {
     /// The stable id; several findings may share one.
     pub id: &'static str,
+    /// Findings with one id have the same.
+    pub(crate) effects: &'static [Effect],
     pub(crate) english: [&'static str; 2],
     pub(crate) chinese: [&'static str; 2],
 }
@@ -56,10 +78,11 @@ impl Finding {
 
 /// Declares a constant for each finding, and a list of all.
 macro_rules! findings {
-    ($($name:ident: $id:literal, $what:literal, $fix:expr => $chinese:literal, $chinese_fix:expr;)*) => {
+    ($($name:ident: $id:literal $([$($effect:ident),+])?, $what:literal, $fix:expr => $chinese:literal, $chinese_fix:expr;)*) => {
         $(#[doc = concat!("`", $id, "`: ", $what)]
         pub const $name: $crate::messages::Finding = $crate::messages::Finding {
             id: $id,
+            effects: &[$($($crate::messages::Effect::$effect),+)?],
             english: [$what, $fix],
             chinese: [$chinese, $chinese_fix],
         };)*

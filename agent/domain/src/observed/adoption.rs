@@ -61,10 +61,14 @@ fn lines(by_hand: &[u8], rendered: &str, version: Version) -> String {
 /// Returns the rendered file with the lines that are taken over. A flush mode that was chosen by hand replaces the one that
 /// the agent manages.
 pub fn merged(by_hand: &[u8], rendered: &str, version: Version) -> String {
-    let unmanaged = rendered.replace(&flush::lines(), "");
-    let is_managed = flush::is_switchable(&properties::parse_saved(by_hand))
-        || flush::is_left_open(&taken_over(by_hand, &unmanaged, version));
-    let rendered = if is_managed { rendered } else { &unmanaged };
+    let switchable = rendered.replace(&flush::lines_of_slave(), &flush::lines());
+    let unmanaged = switchable.replace(&flush::lines(), "");
+    let choices = taken_over(by_hand, &unmanaged, version);
+    let rendered = match () {
+        () if !flush::is_switchable(&properties::parse_saved(by_hand)) && !flush::is_left_open(&choices) => &unmanaged,
+        () if flush::has_timing(&choices) => &switchable,
+        () => rendered,
+    };
     format!("{rendered}{}", lines(by_hand, rendered, version))
 }
 
@@ -199,6 +203,17 @@ mod tests {
         assert!(flush::is_switchable(&merged("flushDiskType=ASYNC_FLUSH\n")), "the default is no choice");
         assert_eq!(merged("flushDiskType=SYNC_FLUSH\n"), properties::parse(b"flushDiskType=SYNC_FLUSH"));
         assert_eq!(merged("transientStorePoolEnable=true\n"), properties::parse(b"transientStorePoolEnable=true"));
+    }
+
+    #[test]
+    fn a_slave_flushes_by_time_only_if_nobody_chose_otherwise() {
+        let mode = |by_hand: &str| {
+            properties::parse(merged(by_hand.as_bytes(), &flush::lines_of_slave(), V5).as_bytes())[flush::KEY].clone()
+        };
+        assert_eq!(
+            ["", "flushDiskType=SYNC_FLUSH", "flushIntervalCommitLog=9000"].map(mode),
+            ["ASYNC_FLUSH", "SYNC_FLUSH", "SYNC_FLUSH"]
+        );
     }
 
     #[test]

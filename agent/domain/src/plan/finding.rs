@@ -23,7 +23,7 @@ findings! {
         "stop the process that uses the port, or set another port in agent.toml; the agent tries again every 5 s"
         => "{why}；本机的实例仍在监管之下",
         "结束占用该端口的进程，或在 agent.toml 中换一个；每 5 秒再试一次";
-    DISK_READ_ONLY: "disk-read-only",
+    DISK_READ_ONLY: "disk-read-only" [NoSends],
         "{path} is on a disk that is mounted read-only",
         "check `dmesg` for a disk error, then mount it read-write again; if this message stays, restart rocketmq-agent"
         => "{path} 所在的磁盘被挂载为只读",

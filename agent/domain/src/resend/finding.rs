@@ -3,7 +3,7 @@
 use crate::messages::findings;
 
 findings! {
-    WAITS_FOR_OPERATOR: "messages-set-aside",
+    WAITS_FOR_OPERATOR: "messages-set-aside" [Alarm],
         "{file} holds messages that its group does not have ({size}); the agent does not send them again by itself",
         "send them with `rocketmq-agent messages {file} --resend`, or move the file out of its folder"
         => "{file} 里有它的组没有的消息（{size}）；agent 不会自行重新发送",

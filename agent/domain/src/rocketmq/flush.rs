@@ -12,6 +12,12 @@ pub const MARKER: &str = "rocketmqAgentStartedWith";
 /// With this key a message is not even in the page cache when its send is answered.
 pub const POOL: &str = "transientStorePoolEnable";
 
+/// With 0, ASYNC_FLUSH writes every byte within the interval, which is 500 ms. Otherwise a few pages can wait for 10 s.
+pub const LEAST_PAGES: &str = "flushCommitLogLeastPages";
+const INTERVAL: &str = "flushIntervalCommitLog";
+/// With RocketMQ's 32 KiB, a large message takes several frames and as many answers. A slave's buffer has 4 MiB.
+pub const BATCH: (&str, &str) = ("haTransferBatchSize", "262144");
+
 /// Whether a send waits for the disk.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Flush {
@@ -39,6 +45,19 @@ pub fn is_left_open(config: &BTreeMap<String, String>) -> bool {
     !config.contains_key(KEY) && !has_pool(config)
 }
 
+/// Returns whether a person has chosen when ASYNC_FLUSH writes.
+pub fn has_timing(config: &BTreeMap<String, String>) -> bool {
+    config.contains_key(LEAST_PAGES) || config.contains_key(INTERVAL)
+}
+
+/// Returns whether a key of this configuration is one that the agent adds where it manages the flush mode.
+pub fn is_managed(key: &str, config: &BTreeMap<String, String>) -> bool {
+    let has = |(key, value): (&str, &str)| config.get(key).is_some_and(|it| it == value);
+    let is_timed = [("brokerRole", "SLAVE"), (KEY, Flush::Async.name()), (LEAST_PAGES, "0")].into_iter().all(has);
+    is_timed && [KEY, LEAST_PAGES].contains(&key)
+        || is_switchable(config) && (key == KEY || key == BATCH.0 && has(BATCH))
+}
+
 pub fn has_pool(config: &BTreeMap<String, String>) -> bool {
     config.get(POOL).is_some_and(|value| value.trim().eq_ignore_ascii_case("true"))
 }
@@ -46,6 +65,12 @@ pub fn has_pool(config: &BTreeMap<String, String>) -> bool {
 /// Returns the lines of broker.conf that make a broker switchable.
 pub fn lines() -> String {
     [KEY, MARKER].map(|key| properties::line(key, Flush::Sync.name())).concat()
+}
+
+/// Returns those of a placed slave. Its answer never waits for its disk, and it restarts to become a master.
+pub fn lines_of_slave() -> String {
+    // A cluster file's own keys are sorted, so it never renders these two in this order.
+    properties::line(KEY, Flush::Async.name()) + &properties::line(LEAST_PAGES, "0")
 }
 
 /// Returns the line that marks a broker whose cluster file sets SYNC_FLUSH. The agent does not switch it.

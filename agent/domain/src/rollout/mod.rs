@@ -11,11 +11,13 @@ pub mod finding;
 mod gate;
 mod lend;
 mod record;
+mod sole_topics;
 mod step;
 
 pub use gate::{InstanceRef, in_turn, obstacle, order};
 pub use lend::{asks, hosts_of_slaves};
 pub use record::{Act, Facts, Record, StepResult};
+pub use sole_topics::{SoleTopics, about_to_drain};
 pub use step::{resumed, step};
 
 use crate::{

@@ -82,6 +82,7 @@ pub struct Facts<'f> {
     pub permission: Fact<String>,
     /// That master is known to hold delayed or retry messages, which it writes again under a fence.
     pub has_backlog: bool,
+    pub sole_topics: super::SoleTopics,
 }
 
 /// The result of a step.

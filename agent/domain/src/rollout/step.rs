@@ -9,6 +9,7 @@ use super::{
     gate::{is_lost, may_start_over, obstacle},
     lend::{self, LONGEST_LOAN},
     record::{Act, Facts, Next, Record, StepResult, instance},
+    sole_topics,
 };
 use crate::{
     health::{
@@ -58,8 +59,8 @@ pub fn step(record: Option<Record>, facts: &Facts<'_>, before: &BTreeMap<Instanc
     let due = pending.map(|(at, _)| (at, Verb::Renew));
     let mut first = None;
     for (at, verb) in wished.into_iter().chain(due.filter(|(at, _)| wished.is_none_or(|(wished, _)| wished != *at))) {
-        let waits = obstacle(verb, facts, at, Phase::Waits);
         let Some(seat) = facts.order.get(at) else { continue };
+        let waits = obstacle(verb, facts, at, Phase::Waits).or_else(|| sole_topics::wait(verb, &seat.instance, facts));
         if first.is_none() && record.is_none() && waits.is_none() {
             first = Some((seat, verb));
         }

@@ -35,6 +35,19 @@ fn namesrvs_go_first_then_each_master_after_its_slave_and_each_once() {
     assert_eq!(told("2m-2s-async"), first_slaves);
 }
 
+#[test]
+fn a_roll_out_waits_three_minutes_before_it_drains_a_topics_only_master() {
+    let (mut world, cause) = (World::new(2), crate::health::finding::SOLE_MASTER.with(&[]));
+    let began = world.now;
+    world.sole_topics.insert("broker-a".parse().unwrap(), (cause, began));
+    while world.now.since(began).as_secs() < 175 {
+        world.everybody_in_turn();
+    }
+    assert_eq!(world.moved, ["vm1/namesrv", "vm2/namesrv"]);
+    (0..400).for_each(|_| world.everybody_in_turn());
+    assert!(world.is_over());
+}
+
 /// Returns the order that people are told before a roll-out.
 fn told(mode: &str) -> Vec<String> {
     let hosts = "[[host]]\nname = \"vm1\"\naddress = \"10.0.0.1\"\n[[host]]\nname = \"vm2\"\naddress = \"10.0.0.2\"\n";

@@ -1,7 +1,7 @@
 //! Plans what the agent does to one running broker, as [`crate::plan`] does for files and processes. In: the desired
 //! instance, what the probe found, and a [`Memory`] of the process. Out: [`Action`]s, in order.
 //!
-//! An agent that restarts forgets its memory, which only makes it wait longer.
+//! An agent that restarts forgets its memory, which only makes it wait longer. [`Action::NoteKeys`] is on disk.
 
 mod gate;
 pub mod quorum;
@@ -123,6 +123,11 @@ pub struct Memory {
 }
 
 impl Memory {
+    /// Takes in what an earlier agent has noted, unless this one knows better.
+    pub fn recall_keys(&mut self, note: impl FnOnce() -> Option<Live>) {
+        self.keys = self.keys.take().or_else(note);
+    }
+
     /// Takes in a round without an answer. `of_file` returns the fences that the process has started with.
     pub fn observe_silence(&mut self, of_file: impl FnOnce() -> Fences) {
         self.replication = replication::Replication::default();

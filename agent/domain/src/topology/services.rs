@@ -128,13 +128,13 @@ pub(super) fn place(file: &ClusterFile, hosts: &mut [Host], problems: &mut Probl
     places
 }
 
-/// Warns of a dashboard that signs with the administrator's key for everybody.
+/// Warns of a dashboard that gets no key, because it has no login.
 fn judge_login(file: &ClusterFile, problems: &mut Problems<'_>) {
     let open = file.dashboard.as_ref().filter(|jar| !jar.login.as_ref().is_some_and(|login| login.value));
     if let (Some(dashboard), Some(_)) = (open, &file.acl) {
         let what = text!(
-            "undoes [acl]: whoever reaches its port acts as the administrator",
-            "使 [acl] 失效：能连上它的端口的人都以管理员身份操作"
+            "has no login, so it does not get the key of [acl], and the brokers refuse it",
+            "没有登录，所以得不到 [acl] 的密钥，broker 会拒绝它"
         );
         let fix = text!("set dashboard.login = true", "设置 dashboard.login = true");
         problems.warn(dashboard.at, "ends-promise", "dashboard", what, fix);

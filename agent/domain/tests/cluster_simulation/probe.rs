@@ -155,6 +155,7 @@ impl World {
                 None => HaConnection::Missing,
             }),
             ha_reconnects: 0,
+            minutes_left: None,
             behind_for: other.filter(|_| own.role == Role::Master).map(|_| self.behind_for(at, host, group)),
             unauthorized: None,
         }

@@ -85,11 +85,11 @@ fn the_file_of_a_cluster_that_runs_places_and_sets_what_runs() {
         assert_eq!(of_controllers.len(), usize::from(topology.mode.has_controllers()));
         // The import leaves out only values that are RocketMQ's default. The agent manages a flush mode that is left out.
         for (again, before) in found_again.brokers.iter().zip(&found.brokers) {
-            let is_managed = flush::is_switchable(&again.config) && Flush::of(&before.config) != Some(Flush::Sync);
+            let is_managed = Flush::of(&before.config) != Some(Flush::Sync);
             let mut keys = again
                 .config
                 .iter()
-                .filter(|(key, _)| !is_managed || ![flush::KEY, flush::MARKER].contains(&key.as_str()));
+                .filter(|(key, _)| !is_managed || *key != flush::MARKER && !flush::is_managed(key, &again.config));
             let differs = keys.find(|(key, value)| before.config.get(*key) != Some(value));
             assert_eq!(differs, None, "{}:\n{}", path.display(), made.text);
         }
@@ -119,6 +119,10 @@ fn what_one_broker_alone_has_stands_in_its_group_and_a_store_elsewhere_is_said()
     assert!(!text.contains("12345678"), "{text}");
     assert_eq!(notes.len(), 2, "{notes:#?}");
     assert!(notes[1].ends_with("move /data/store to /var/lib/rocketmq/broker-a/store"), "{notes:#?}");
+    assert!(
+        notes[1].contains(r#"store_dir = "/data" for it, stop the broker, and rename /data/store to /data/broker-a."#)
+    );
+    assert!(notes_with(&[("storePathCommitLog", "/d1/log,/d2/log")]).1[0].ends_with("do not hand it over"));
 }
 
 #[test]

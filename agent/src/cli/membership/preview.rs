@@ -6,6 +6,7 @@ use crate::{
         apply::{agents, all_speak},
         language::say,
         operation::{Committed, Planned},
+        sole_topics,
     },
     host::clock,
     rocketmq::{
@@ -30,7 +31,9 @@ const PATIENCE: Duration = Duration::from_secs(150);
 impl Committed {
     /// Prints the preview of a request, and returns its plan.
     pub(super) async fn plan(&self, request: &Request) -> anyhow::Result<Plan> {
-        self.judge(request, &[], say).await
+        let (plan, placement) = (self.judge(request, &[], say).await?, self.document().placement());
+        sole_topics::warn(&self.topology()?, placement, &plan.drains(placement)).await?;
+        Ok(plan)
     }
 
     /// Judges a request again, because the cluster may have changed while the question was open.

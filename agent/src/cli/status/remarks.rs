@@ -8,43 +8,53 @@ use crate::{
     host::clock,
 };
 use rocketmq_agent_domain::{
-    explain::backlogs,
+    explain::{
+        Point, Weight, backlogs,
+        causes::{Problem, causes},
+    },
     health::{
         cluster::ClusterReport,
         report::{blocked_in_words, in_words},
         turn::Turn,
     },
-    vocabulary::Line,
+    vocabulary::{Cause, HostName, InstanceName, Line},
 };
+use std::collections::BTreeSet;
 
 /// The most problems of consumer groups that are listed.
 const CONSUMERS: usize = 5;
 
-/// Returns them, one line each.
-pub(super) fn remarks(report: &ClusterReport) -> Vec<String> {
+/// Returns them, one line each. `is_whole` folds no effect under its cause.
+pub(super) fn remarks(report: &ClusterReport, is_whole: bool) -> Vec<String> {
     let mut lines: Vec<String> = report.problems.iter().map(|problem| format!("! {problem}")).collect();
     lines.extend(report.vulnerabilities.iter().map(|hole| format!("- {hole}")));
+    let problems = if is_whole { Vec::new() } else { causes(report) };
+    let folds = Folds(&problems);
     for view in &report.hosts {
         let host = &view.host;
         if let Some(at) = view.unknown_since {
             let why = view.error.clone().unwrap_or_else(|| text!("no answer", "没有回答").into());
             let ago = ago(at);
             lines.push(text!("! {host}: unknown for {ago}: {why}", "! {host}：未知已有 {ago}：{why}").into());
+            lines.extend(folds.below(|it| it.host.as_ref() == Some(host)));
             continue;
         }
         let Some(own) = &view.report else { continue };
         let remarks = own.config.remarks.iter();
         lines.extend(remarks.map(|remark| text!("- {host} config: {remark}", "- {host} 配置：{remark}").into()));
         lines.extend(own.config.notify_failures.iter().map(|cause| format!("- {host}: {}", in_words(cause))));
+        lines.extend(own.expiring_certificates().map(|cause| format!("- {host}: {}", in_words(&cause))));
         lines.extend(own.blocked.iter().map(|blocked| {
             let its = if blocked.instance.is_some() { format!("{host} ") } else { String::new() };
             format!("! {its}{}", blocked_in_words(host, blocked))
         }));
+        lines.extend(folds.below(|it| it.host.as_ref() == Some(host) && it.instance.is_none()));
         for instance in &own.instances {
             let name = &instance.instance;
-            lines.extend(instance.reasons.iter().map(|cause| format!("! {host} {name}: {}", in_words(cause))));
             let warnings = instance.warnings.iter().filter(|cause| backlogs::group_of(cause).is_none());
-            lines.extend(warnings.map(|cause| format!("- {host} {name}: {}", in_words(cause))));
+            for (sign, cause) in instance.reasons.iter().map(|it| ('!', it)).chain(warnings.map(|it| ('-', it))) {
+                lines.extend(folds.lines(sign, host, name, cause));
+            }
             match &instance.rollout {
                 Some(turn) => lines.push(format!("- {host} {name}: {}", in_turn(turn))),
                 None if instance.restart_pending => {
@@ -74,6 +84,32 @@ pub(super) fn remarks(report: &ClusterReport) -> Vec<String> {
     lines.extend(report.operations().into_iter().map(|it| format!("- {}", operation::in_a_line(it))));
     lines.extend(config(report));
     lines
+}
+
+/// The causes with their effects. An effect gets no line of its own.
+struct Folds<'p>(&'p [Problem]);
+
+impl Folds<'_> {
+    fn lines(&self, sign: char, host: &HostName, name: &InstanceName, cause: &Cause) -> Vec<String> {
+        let is_it = |it: &Point| {
+            (it.host.as_ref(), it.instance.as_ref(), &it.cause.what) == (Some(host), Some(name), &cause.what)
+        };
+        // A turn has its own line, below which nothing is folded.
+        let folds =
+            |it: &Problem| it.point.weight != Weight::Waits && it.point.id != cause.id && it.effects.iter().any(is_it);
+        let own = (!self.0.iter().any(folds)).then(|| format!("{sign} {host} {name}: {}", in_words(cause)));
+        own.into_iter().chain(self.below(is_it)).collect()
+    }
+
+    /// Returns one line with the ids of a cause's effects.
+    fn below(&self, is_cause: impl Fn(&Point) -> bool) -> Option<String> {
+        let problems = self.0.iter().filter(|it| it.point.weight != Weight::Waits && is_cause(&it.point));
+        let effects = problems
+            .flat_map(|it| it.effects.iter().filter(|effect| effect.id != it.point.id))
+            .filter(|it| it.instance.is_some());
+        let ids = Vec::from_iter(effects.map(|it| it.id.as_str()).collect::<BTreeSet<_>>()).join(", ");
+        (!ids.is_empty()).then(|| text!("    effects: {ids}", "    影响：{ids}").into())
+    }
 }
 
 /// Describes an instance's turn to restart: how far it is, for how long, and what it waits for.

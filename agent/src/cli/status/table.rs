@@ -84,7 +84,7 @@ pub(in crate::cli) fn cluster(report: &ClusterReport, look: Look) -> String {
     let hosts = glance::hosts(report);
     let lines = hosts.iter().map(|(state, hosts)| [state.to_string(), hosts.clone()]);
     text += &drawn(lines, &hosts.iter().map(|(state, _)| colour_of(*state)).collect::<Vec<_>>(), look);
-    let remarks = remarks(report);
+    let remarks = remarks(report, look.wide);
     if !remarks.is_empty() {
         text += &format!("\n{}\n", remarks.join("\n"));
     }
@@ -205,7 +205,7 @@ mod tests {
         let text = cluster(&report(), Look::default());
         let table: Vec<&str> = text.lines().filter(|line| line.starts_with(' ')).collect();
         assert!(table.iter().all(|line| line.chars().count() <= 100), "{text}");
-        for word in ["vm1", "vm2", "namesrv", "broker-a", "slave", "unknown", "no slave is connected"] {
+        for word in ["vm1", "vm2", "namesrv", "broker-a", "slave", "unknown", "effects: no-replication"] {
             assert!(text.contains(word), "{word} in\n{text}");
         }
     }
@@ -242,7 +242,8 @@ mod tests {
         let hostile = "\u{1b}[2J\u{9b}1m\u{202e}ready\r\n";
         let text = include_str!(concat!(env!("CARGO_MANIFEST_DIR"), "/tests/fixtures/status/cluster.json"));
         let json = serde_json::to_string(hostile).unwrap();
-        let text = text.replace("no slave is connected", json.trim_matches('"'));
+        let text =
+            text.replace("no slave is connected", json.trim_matches('"')).replace("no-replication", "no-effect-of-vm2");
         let mut report: ClusterReport = serde_json::from_str(&text).unwrap();
         let own = report.hosts.iter_mut().find(|view| view.host == report.seen_from).unwrap();
         let config = &mut own.report.as_mut().unwrap().config;

@@ -1,10 +1,12 @@
 //! A file with one JSON value per line, for the agent's own records.
 
+use crate::host::untrusted::paths;
+use rustix::fs::OFlags;
 use serde::{Serialize, de::DeserializeOwned};
 use std::{
-    fs::{self, File},
+    fs,
     io::{self, Write},
-    os::unix::fs::{MetadataExt, OpenOptionsExt, fchown},
+    os::unix::fs::{MetadataExt, fchown},
     path::{Path, PathBuf},
 };
 
@@ -38,7 +40,7 @@ impl Lines {
         if fs::metadata(&self.0).is_ok_and(|file| file.len() >= Self::LONGEST) {
             fs::rename(&self.0, self.aside())?;
         }
-        let mut file = File::options().create(true).append(true).mode(0o600).open(&self.0)?;
+        let mut file = paths::open_with(&self.0, OFlags::WRONLY | OFlags::CREATE | OFlags::APPEND, 0o600)?;
         let (owner, own) = (fs::metadata(self.0.with_file_name(""))?, file.metadata()?);
         if own.uid() != owner.uid() {
             // Root's command created the file, and the agent, which is another user, must be able to write to it.
@@ -55,7 +57,7 @@ impl Lines {
     pub fn read<T: DeserializeOwned>(&self) -> io::Result<Vec<T>> {
         let mut values = Vec::new();
         for path in [self.aside(), self.0.clone()] {
-            let text = match fs::read_to_string(path) {
+            let text = match paths::read_to_string(path) {
                 Ok(text) => text,
                 Err(error) if error.kind() == io::ErrorKind::NotFound => continue,
                 Err(error) => return Err(error),

@@ -9,6 +9,7 @@
 //!
 //! If the agent is not root, the kernel enforces the boundary, and links are followed as usual.
 
+pub mod paths;
 mod resolve;
 mod take;
 mod tree;

@@ -184,13 +184,13 @@ pub fn is_open_to_account(folder: impl AsFd) -> io::Result<bool> {
 }
 
 /// The end of a resolved path.
-struct Found {
-    folder: OwnedFd,
+pub(super) struct Found {
+    pub folder: OwnedFd,
     /// The last name. It is no link, and may not exist. `None` if the path ends in the folder itself.
-    name: Option<OsString>,
+    pub name: Option<OsString>,
 }
 
-fn find(path: &Path) -> io::Result<Found> {
+pub(super) fn find(path: &Path) -> io::Result<Found> {
     let mut rest: VecDeque<OsString> = path.components().map(|part| part.as_os_str().to_owned()).collect();
     let start = rest.pop_front_if(|part| part == "/").unwrap_or_else(|| ".".into());
     let mut folder = openat(CWD, &start, PASS, Mode::empty())?;

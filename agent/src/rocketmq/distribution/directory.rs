@@ -6,7 +6,8 @@ use super::{
     error::{DistributionError, Refusal, open_error},
     tree::Tree,
 };
-use std::fs::{self, File};
+use crate::host::untrusted::paths;
+use std::fs;
 use std::os::unix::ffi::OsStrExt;
 use std::path::{Path, PathBuf};
 
@@ -20,7 +21,7 @@ pub(super) fn copy(from: &Path, into: &Path, tree: &mut Tree<'_>) -> Result<(), 
     let mut folders = vec![PathBuf::new()];
     while let Some(folder) = folders.pop() {
         let path = root.join(&folder);
-        for entry in fs::read_dir(&path).map_err(|e| open_error(&path, e))? {
+        for entry in paths::read_dir(&path).map_err(|e| open_error(&path, e))? {
             let entry = entry.map_err(|e| open_error(&path, e))?;
             let name = folder.join(entry.file_name());
             let kind = entry.file_type().map_err(|e| open_error(&entry.path(), e))?;
@@ -51,6 +52,6 @@ fn copy_linked(root: &Path, name: &Path, tree: &mut Tree<'_>) -> Result<(), Dist
 }
 
 fn copy_file(path: &Path, name: &Path, tree: &mut Tree<'_>) -> Result<(), DistributionError> {
-    let mut file = File::open(path).map_err(|e| open_error(path, e))?;
+    let mut file = paths::open(path).map_err(|e| open_error(path, e))?;
     tree.file(name.as_os_str().as_bytes(), &mut file)
 }

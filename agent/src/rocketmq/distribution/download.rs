@@ -7,16 +7,17 @@
 use super::{
     Progress, Report, checksum,
     error::{DistributionError, write_error},
-    lock,
 };
+use crate::host::untrusted::paths;
 use crate::host::web;
 use reqwest::header::{CONTENT_RANGE, ETAG, HeaderMap, IF_RANGE, RANGE};
 use reqwest::{Client, ClientBuilder, Response, StatusCode, Url, redirect};
 use rocketmq_agent_domain::{language::Text, vocabulary::chain};
+use rustix::fs::OFlags;
 use std::error::Error;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
-use tokio::fs::{File, OpenOptions};
+use tokio::fs::File;
 use tokio::io::AsyncWriteExt;
 
 /// Bytes between two reports of progress.
@@ -243,7 +244,7 @@ impl Download<'_> {
 
     /// Returns the number of bytes already here and their ETag, if the download can be continued.
     async fn kept(&self) -> Option<(u64, String)> {
-        let note = tokio::fs::read_to_string(etag_file(&self.file)).await.ok()?;
+        let note = paths::read_to_string(etag_file(&self.file)).ok()?;
         let (url, etag) = note.split_once('\n')?;
         let have = tokio::fs::metadata(&self.file).await.ok()?.len();
         (have > 0 && url == checksum::sha512(self.url)).then(|| (have, etag.to_owned()))
@@ -257,20 +258,14 @@ impl Download<'_> {
         if let Some(etag) = etag.filter(|e| e.starts_with('"')) {
             // The note holds a hash of the address, because the address may contain a password.
             let note = format!("{}\n{etag}", checksum::sha512(self.url));
-            tokio::fs::write(etag_file(&self.file), note).await?;
+            paths::write(etag_file(&self.file), note)?;
         }
         Ok(file)
     }
 
     async fn open(&self, fresh: bool) -> std::io::Result<File> {
-        OpenOptions::new()
-            .append(true)
-            .create(fresh)
-            .create_new(fresh)
-            .mode(0o600)
-            .custom_flags(lock::no_follow())
-            .open(&self.file)
-            .await
+        let new = if fresh { OFlags::CREATE | OFlags::EXCL } else { OFlags::empty() };
+        Ok(paths::open_with(&self.file, OFlags::WRONLY | OFlags::APPEND | OFlags::NOFOLLOW | new, 0o600)?.into())
     }
 
     fn check_size(&self, size: u64) -> Result<(), Fault> {

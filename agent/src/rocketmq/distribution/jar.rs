@@ -8,8 +8,9 @@ use super::{
     error::{open_error, write_error},
     lock, tree,
 };
+use crate::host::untrusted::paths;
 use std::{
-    fs::{self, File, Permissions},
+    fs::{self, Permissions},
     io,
     os::unix::fs::PermissionsExt,
     path::{Path, PathBuf},
@@ -70,19 +71,19 @@ pub async fn ensure_jar(
 }
 
 fn copy(from: &Path, to: &Path, sha256: &str, progress: &dyn Fn(Progress)) -> Result<(), DistributionError> {
-    let mut source = File::open(from).map_err(|error| open_error(from, error))?;
+    let mut source = paths::open(from).map_err(|error| open_error(from, error))?;
     if !source.metadata().is_ok_and(|it| it.is_file()) {
         return Err(open_error(from, io::Error::other(text!("it is not a regular file", "它不是普通文件"))));
     }
     let mut write = || -> io::Result<()> {
-        let mut file = File::create(to)?;
+        let mut file = paths::create(to)?;
         io::copy(&mut source, &mut file)?;
         // RocketMQ's account must be able to read it, whatever the agent's umask is.
         file.set_permissions(Permissions::from_mode(0o644))?;
         file.sync_all()
     };
     write().map_err(|error| write_error(to, error))?;
-    let mut file = File::open(to).map_err(|error| open_error(to, error))?;
+    let mut file = paths::open(to).map_err(|error| open_error(to, error))?;
     checksum::verify(from, &mut file, sha256, progress)
 }
 

@@ -7,6 +7,7 @@ use super::{
     error::{DistributionError, open_error, write_error},
     name, tree,
 };
+use crate::host::untrusted::paths;
 use std::fs::{self, DirBuilder, Permissions};
 use std::io::{self, ErrorKind};
 use std::os::unix::fs::{DirBuilderExt, PermissionsExt};
@@ -81,7 +82,7 @@ fn top(root: &Path) -> io::Result<Option<PathBuf>> {
         return Ok(Some(root.to_owned()));
     }
     let mut tops = Vec::new();
-    for entry in fs::read_dir(root)? {
+    for entry in paths::read_dir(root)? {
         let path = entry?.path();
         if path.join("lib").is_dir() {
             tops.push(path);
@@ -92,7 +93,7 @@ fn top(root: &Path) -> io::Result<Option<PathBuf>> {
 
 /// Returns the names of the files in `lib`.
 fn jars(lib: &Path) -> io::Result<Vec<String>> {
-    let paths = fs::read_dir(lib)?.map(|entry| Ok(entry?.path())).collect::<io::Result<Vec<_>>>()?;
+    let paths = paths::read_dir(lib)?.map(|entry| Ok(entry?.path())).collect::<io::Result<Vec<_>>>()?;
     Ok(paths
         .iter()
         .filter(|path| path.is_file())
@@ -111,7 +112,7 @@ fn builds<'j>(jars: &'j [String], part: &'j str) -> impl Iterator<Item = &'j str
 /// Removes unfinished work of agents that died. The caller must hold the lock: then no other agent works here, and
 /// everything unfinished is left over, even if its pid now belongs to another process.
 pub(super) fn clear_leftovers(into: &Path) -> Result<(), DistributionError> {
-    for entry in fs::read_dir(into).map_err(|e| open_error(into, e))? {
+    for entry in paths::read_dir(into).map_err(|e| open_error(into, e))? {
         let entry = entry.map_err(|e| open_error(into, e))?;
         if entry.file_name().to_str().is_some_and(is_leftover) {
             remove(&entry.path()).map_err(|e| write_error(&entry.path(), e))?;

@@ -6,9 +6,11 @@ use super::{
     Progress, Report,
     error::{DistributionError, write_error},
 };
-use std::fs::{self, File, OpenOptions, Permissions, TryLockError};
+use crate::host::untrusted::paths;
+use rustix::fs::OFlags;
+use std::fs::{self, File, Permissions, TryLockError};
 use std::io;
-use std::os::unix::fs::{OpenOptionsExt, PermissionsExt};
+use std::os::unix::fs::PermissionsExt;
 use std::path::Path;
 use std::time::Duration;
 
@@ -22,14 +24,7 @@ pub(super) async fn take(into: &Path, report: &Report) -> Result<File, Distribut
     let path = into.join(".lock");
     let failed = |source| DistributionError::Lock { path: path.clone(), source };
     make(into).map_err(|e| write_error(into, e))?;
-    let file = OpenOptions::new()
-        .write(true)
-        .create(true)
-        .truncate(false)
-        .mode(0o600)
-        .custom_flags(no_follow())
-        .open(&path)
-        .map_err(failed)?;
+    let file = paths::open_with(&path, OFlags::WRONLY | OFlags::CREATE | OFlags::NOFOLLOW, 0o600).map_err(failed)?;
     let mut waits = false;
     loop {
         match file.try_lock() {
@@ -54,10 +49,4 @@ fn make(into: &Path) -> io::Result<()> {
     fs::create_dir_all(into)?;
     // Brokers run as another user, so the agent's umask must not apply here.
     fs::set_permissions(into, Permissions::from_mode(0o755))
-}
-
-/// Returns open flags for files with predictable names in the dist folder: the agent must not write through a planted
-/// link.
-pub(super) fn no_follow() -> i32 {
-    rustix::fs::OFlags::NOFOLLOW.bits() as i32
 }

@@ -8,6 +8,7 @@
 //! URL ─download→ archive ─checksum→ archive | directory → Tree (<into>/.<version>.partial-<pid>) ─layout→ rename
 //! ```
 
+use crate::host::untrusted::paths;
 use rocketmq_agent_domain::language::Text;
 mod archive;
 mod checksum;
@@ -304,7 +305,7 @@ fn verified(
         let source = std::io::Error::other("it is not a regular file");
         return Err(open_error(path, source));
     }
-    let mut file = File::open(path).map_err(|e| open_error(path, e))?;
+    let mut file = paths::open(path).map_err(|e| open_error(path, e))?;
     if kind.len() > limits.bytes {
         return Err(DistributionError::TooBig {
             origin: path.display().to_string(),

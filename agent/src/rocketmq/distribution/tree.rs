@@ -10,11 +10,12 @@ use super::{
     error::{DistributionError, Refusal, unpack_error, write_error},
     name,
 };
+use crate::host::untrusted::paths;
 use rocketmq_agent_domain::language::Text;
 use std::collections::BTreeSet;
-use std::fs::{self, DirBuilder, File, OpenOptions, Permissions};
+use std::fs::{self, DirBuilder, File, Permissions};
 use std::io::{ErrorKind, Read, Write};
-use std::os::unix::fs::{DirBuilderExt, OpenOptionsExt, PermissionsExt};
+use std::os::unix::fs::{DirBuilderExt, PermissionsExt};
 use std::path::{Path, PathBuf};
 
 /// Bytes between two reports of progress.
@@ -106,7 +107,7 @@ impl<'a> Tree<'a> {
             let mut still = Vec::new();
             for link in waiting {
                 let from = self.root.join(&link.target);
-                match File::open(&from) {
+                match paths::open(&from) {
                     Ok(mut file) if file.metadata().is_ok_and(|m| m.is_file()) => {
                         self.write(&link.name, &link.path, &mut file)?;
                     }
@@ -180,11 +181,10 @@ impl<'a> Tree<'a> {
             self.make_folders(name, parent)?;
         }
         let full = self.root.join(path);
-        let mut file =
-            OpenOptions::new().write(true).create_new(true).mode(0o644).open(&full).map_err(|e| match e.kind() {
-                ErrorKind::AlreadyExists => self.refused(name, Refusal::Duplicate),
-                _ => write_error(&full, e),
-            })?;
+        let mut file = paths::create_new(&full, 0o644).map_err(|e| match e.kind() {
+            ErrorKind::AlreadyExists => self.refused(name, Refusal::Duplicate),
+            _ => write_error(&full, e),
+        })?;
         self.copy(content, &mut file, &full)?;
         file.set_permissions(Permissions::from_mode(0o644))
             .and_then(|()| file.sync_all())
@@ -226,5 +226,5 @@ impl<'a> Tree<'a> {
 
 /// Syncs a folder's directory entries to disk.
 pub(super) fn sync(folder: &Path) -> std::io::Result<()> {
-    File::open(folder)?.sync_all()
+    paths::open(folder)?.sync_all()
 }

@@ -66,6 +66,9 @@ pub enum RequestCode {
     GetNamesrvConfig = 319,
     /// Lists the connections of all producers, from 4.9.4 on (broker).
     GetAllProducerInfo = 328,
+    GetTopicStatsInfo = 202,
+    GetAllTopicListFromNameserver = 206,
+    GetConsumerRunningInfo = 307,
     /// Tells a slave the lowest brokerId of its group, from 5.0.0 on.
     NotifyMinBrokerIdChange = 905,
     /// Reads a broker's replication state, from 5.0.0 on.
@@ -131,6 +134,9 @@ impl RequestCode {
             Self::SendMessageV2 => "SEND_MESSAGE_V2",
             Self::UpdateNamesrvConfig => "UPDATE_NAMESRV_CONFIG",
             Self::GetNamesrvConfig => "GET_NAMESRV_CONFIG",
+            Self::GetTopicStatsInfo => "GET_TOPIC_STATS_INFO",
+            Self::GetAllTopicListFromNameserver => "GET_ALL_TOPIC_LIST_FROM_NAMESERVER",
+            Self::GetConsumerRunningInfo => "GET_CONSUMER_RUNNING_INFO",
             Self::GetAllProducerInfo => "GET_ALL_PRODUCER_INFO",
             Self::NotifyMinBrokerIdChange => "NOTIFY_MIN_BROKER_ID_CHANGE",
             Self::GetBrokerHaStatus => "GET_BROKER_HA_STATUS",

@@ -2,7 +2,10 @@
 
 use super::{Broker, Malformation, RemotingError, Request, RequestCode, ResponseCode};
 use rocketmq_agent_domain::{
-    health::consumers::{Progress, Reading},
+    health::{
+        consumers::{Progress, Reading},
+        readers::{Reader, Readers, Subscription},
+    },
     vocabulary::Timestamp,
 };
 use serde::{
@@ -31,6 +34,23 @@ struct Offsets {
     last_timestamp: i64,
 }
 
+#[derive(Deserialize)]
+#[serde(rename_all = "camelCase")]
+struct End {
+    max_offset: i64,
+    last_update_timestamp: i64,
+}
+
+/// `SubscriptionData`.
+#[derive(Deserialize)]
+#[serde(rename_all = "camelCase")]
+struct Entry {
+    topic: String,
+    sub_string: Option<String>,
+    #[serde(default)]
+    sub_version: i64,
+}
+
 impl Broker {
     /// Returns how far a consumer group has read each queue (code 208), as `mqadmin consumerProgress` asks it. A slave
     /// answers from its own offsets.
@@ -42,7 +62,7 @@ impl Broker {
         let answer = self.endpoint.call(Request::new(code).field("consumerGroup", group)).await?;
         let queues =
             progress(&answer.body).map_err(|error| self.endpoint.malformed(code, Malformation::Json(error)))?;
-        Ok(Reading { queues, is_active: is_active(&answer.body), connections: None })
+        Ok(Reading { queues, is_active: is_active(&answer.body), ..Reading::default() })
     }
 
     /// Returns the addresses of a consumer group's connections (code 203). A proxy answers this too.
@@ -50,16 +70,77 @@ impl Broker {
     /// # Errors
     /// Those of [`super::Client::call`], and [`RemotingError::Malformed`].
     pub async fn consumers(&self, group: &str) -> Result<Vec<String>, RemotingError> {
-        #[derive(Deserialize)]
-        struct Connections {
-            #[serde(default, rename = "connectionSet")]
-            all: Vec<Connection>,
+        Ok(self.readers(group).await?.members.into_iter().map(|it| it.address).collect())
+    }
+
+    /// Returns those connections with what the broker knows of them.
+    ///
+    /// # Errors
+    /// See [`Broker::consumers`].
+    pub async fn readers(&self, group: &str) -> Result<Readers, RemotingError> {
+        #[derive(Default, Deserialize)]
+        #[serde(default, rename_all = "camelCase")]
+        struct Group {
+            connection_set: Vec<Connection>,
+            message_model: Option<String>,
+            consume_type: Option<String>,
+            subscription_table: BTreeMap<String, Entry>,
         }
         let request = Request::new(RequestCode::GetConsumerConnectionList).field("consumerGroup", group);
-        match self.endpoint.read::<Connections>(request).await {
-            Err(error) if error.response_code() == Some(ResponseCode::CONSUMER_NOT_ONLINE) => Ok(Vec::new()),
-            answer => Ok(answer?.all.into_iter().map(|it| it.address).collect()),
-        }
+        let mut found = match self.endpoint.read::<Group>(request).await {
+            Ok(found) if !found.connection_set.is_empty() => found,
+            Err(error) if error.response_code() != Some(ResponseCode::CONSUMER_NOT_ONLINE) => return Err(error),
+            _ => return Ok(Readers::default()),
+        };
+        found.connection_set.sort_by(|one, other| one.address.cmp(&other.address));
+        let member = |Connection { id, address }| Reader { id, address, subscription: None };
+        Ok(Readers {
+            members: found.connection_set.into_iter().map(member).collect(),
+            broadcasts: found.message_model.as_deref() == Some("BROADCASTING"),
+            pulls: found.consume_type.as_deref() == Some("CONSUME_ACTIVELY"),
+            rebalanced_at: found
+                .subscription_table
+                .values()
+                .filter_map(|it| time(it.sub_version))
+                .max()
+                .unwrap_or_default(),
+            topics: found.subscription_table.into_keys().collect(),
+        })
+    }
+
+    /// Has the broker ask one client what it subscribes to (code 307).
+    ///
+    /// # Errors
+    /// See [`Broker::consumers`]. Not every client answers.
+    pub async fn subscription(&self, group: &str, client: &str) -> Result<Subscription, RemotingError> {
+        let code = RequestCode::GetConsumerRunningInfo;
+        let request = Request::new(code).field("consumerGroup", group).field("clientId", client);
+        let answer = self.endpoint.call(request.field("jstackEnable", false)).await?;
+        let all: Vec<Entry> = value(&mut after(&answer.body, b"\"subscriptionSet\":").unwrap_or_default())
+            .map_err(|error| self.endpoint.malformed(code, Malformation::Json(error)))?;
+        Ok(all.into_iter().map(|it| (it.topic, it.sub_string.unwrap_or_default())).collect())
+    }
+
+    /// Returns when a topic's newest message was stored (code 202); `None` if it has none.
+    ///
+    /// # Errors
+    /// See [`Broker::consumers`].
+    pub async fn last_send(&self, topic: &str) -> Result<Option<Timestamp>, RemotingError> {
+        Ok(self.topic_stats(topic).await?.into_iter().filter_map(|(_, it)| time(it.last_update_timestamp)).max())
+    }
+
+    /// Returns where each write queue of a topic ends (code 202).
+    ///
+    /// # Errors
+    /// See [`Broker::consumers`].
+    pub async fn queue_ends(&self, topic: &str) -> Result<BTreeMap<u32, i64>, RemotingError> {
+        Ok(self.topic_stats(topic).await?.into_iter().map(|(queue, it)| (queue.queue_id, it.max_offset)).collect())
+    }
+
+    async fn topic_stats(&self, topic: &str) -> Result<Vec<(Queue, End)>, RemotingError> {
+        let code = RequestCode::GetTopicStatsInfo;
+        let answer = self.endpoint.call(Request::new(code).field("topic", topic)).await?;
+        table(&answer.body).map_err(|error| self.endpoint.malformed(code, Malformation::Json(error)))
     }
 
     /// Returns the producer groups with the addresses of their connections (code 328, from 4.9.4 on).
@@ -82,12 +163,27 @@ impl Broker {
 
 #[derive(Deserialize)]
 struct Connection {
+    #[serde(default, rename = "clientId")]
+    id: String,
     #[serde(default, rename = "clientAddr", alias = "remoteIP")]
     address: String,
 }
 
-/// Reads `ConsumeStats`. The keys of its table are objects, so the body is not JSON; each key and each value is.
+fn time(millis: i64) -> Option<Timestamp> {
+    u64::try_from(millis).ok().filter(|at| *at > 0).map(Timestamp)
+}
+
+/// Reads `ConsumeStats`.
 fn progress(body: &[u8]) -> serde_json::Result<Vec<Progress>> {
+    let of_queue = |(Queue { topic, queue_id: queue }, it): (Queue, Offsets)| {
+        let (offset, end, read_until) = (it.consumer_offset, it.broker_offset, time(it.last_timestamp));
+        Progress { topic, queue, offset, end, read_until, ..Progress::default() }
+    };
+    Ok(table(body)?.into_iter().map(of_queue).collect())
+}
+
+/// Reads a table by queue. Its keys are objects, so the body is not JSON; each key and each value is.
+fn table<T: DeserializeOwned>(body: &[u8]) -> serde_json::Result<Vec<(Queue, T)>> {
     let mut rest = after(body, TABLE).ok_or_else(|| Error::missing_field("offsetTable"))?;
     expect(&mut rest, b':')?;
     expect(&mut rest, b'{')?;
@@ -96,11 +192,9 @@ fn progress(body: &[u8]) -> serde_json::Result<Vec<Progress>> {
         if !all.is_empty() {
             expect(&mut rest, b',')?;
         }
-        let Queue { topic, queue_id } = value(&mut rest)?;
+        let queue = value(&mut rest)?;
         expect(&mut rest, b':')?;
-        let Offsets { broker_offset: end, consumer_offset: offset, last_timestamp } = value(&mut rest)?;
-        let read_until = u64::try_from(last_timestamp).ok().filter(|at| *at > 0).map(Timestamp);
-        all.push(Progress { topic, queue: queue_id, offset, end, read_until });
+        all.push((queue, value(&mut rest)?));
     }
     Ok(all)
 }
@@ -136,7 +230,14 @@ mod tests {
     #[test]
     fn a_table_whose_keys_are_objects_is_read() {
         let all = progress(BODY.as_bytes()).unwrap();
-        let first = Progress { topic: "T".to_owned(), queue: 1, offset: 10, end: 20, read_until: Some(Timestamp(7)) };
+        let first = Progress {
+            topic: "T".to_owned(),
+            queue: 1,
+            offset: 10,
+            end: 20,
+            read_until: Some(Timestamp(7)),
+            ..Progress::default()
+        };
         assert_eq!((all.len(), &all[0], all[1].read_until), (2, &first, None));
         assert_eq!(progress(br#"{"offsetTable":{}}"#).unwrap(), []);
     }

@@ -5,6 +5,7 @@
 //! |---|---|---|---|
 //! | 106 | GET_BROKER_CLUSTER_INFO | NameServer | [`NameServer::cluster_info`] |
 //! | 105 | GET_ROUTEINFO_BY_TOPIC | NameServer | [`NameServer::route_info`] |
+//! | 206 | GET_ALL_TOPIC_LIST_FROM_NAMESERVER | NameServer | [`NameServer::topics`] |
 //! | 104 | UNREGISTER_BROKER | NameServer | [`NameServer::unregister_broker`] |
 //! | 318, 319 | UPDATE_NAMESRV_CONFIG, GET_NAMESRV_CONFIG | NameServer | [`NameServer::support_acting_masters`] |
 //! | 28 | GET_BROKER_RUNTIME_INFO | broker | [`Broker::runtime_info`] |
@@ -18,6 +19,7 @@
 //! | 201 | GET_ALL_SUBSCRIPTIONGROUP_CONFIG | broker | [`Broker::subscription_groups`] |
 //! | 200 | UPDATE_AND_CREATE_SUBSCRIPTIONGROUP | broker | [`Broker::create_subscription_group`] |
 //! | 203, 208 | GET_CONSUMER_CONNECTION_LIST, GET_CONSUME_STATS | broker | [`Broker::consumers`], [`Broker::progress`] |
+//! | 202, 307 | GET_TOPIC_STATS_INFO, GET_CONSUMER_RUNNING_INFO | broker | [`Broker::last_send`], [`Broker::subscription`] |
 //! | 30, 31 | GET_MAX_OFFSET, GET_MIN_OFFSET | broker | [`Broker::max_offset`], [`Broker::min_offset`] |
 //! | 32 | GET_EARLIEST_MSG_STORETIME | broker | [`Broker::has_first_message`] |
 //! | 33 | VIEW_MESSAGE_BY_ID | broker | [`Broker::message_at`] |

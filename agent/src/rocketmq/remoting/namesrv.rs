@@ -110,6 +110,19 @@ impl NameServer {
         }
     }
 
+    /// Returns the topics that have a route (code 206).
+    ///
+    /// # Errors
+    /// See [`NameServer::cluster_info`]. A NameServer with `enableAllTopicList=false` refuses.
+    pub async fn topics(&self) -> Result<BTreeSet<String>, RemotingError> {
+        #[derive(Deserialize)]
+        struct List {
+            #[serde(rename = "topicList")]
+            all: BTreeSet<String>,
+        }
+        Ok(self.endpoint.read::<List>(Request::new(RequestCode::GetAllTopicListFromNameserver)).await?.all)
+    }
+
     /// Returns the queues of each ordered topic, such as `broker-a:4;broker-b:4` (code 219). `None` if this NameServer never
     /// had an ordered topic.
     ///

@@ -2,7 +2,10 @@
 
 use std::collections::BTreeMap;
 
-use rocketmq_agent_domain::rocketmq::topics::{NORMAL, Permission, Topic};
+use rocketmq_agent_domain::{
+    health::routes::Queues,
+    rocketmq::topics::{NORMAL, Permission, Topic},
+};
 use serde::Deserialize;
 
 use super::{Perm, Request, RequestCode, json};
@@ -31,6 +34,10 @@ const KIND: &str = "message.type";
 const DEFAULTS: [(&str, &str); 3] = [("queue.type", "SimpleCQ"), ("cleanup.policy", "DELETE"), ("reserve.time", "-1")];
 
 impl TopicConfig {
+    pub fn queues(&self) -> Queues {
+        Queues { read: self.read_queue_nums, write: self.write_queue_nums, perm: self.perm.0 }
+    }
+
     /// Returns its settings as the cluster file knows them.
     pub fn settings(&self) -> Topic {
         let mut others = self.attributes.clone();

@@ -5,9 +5,10 @@
 
 use super::Hash;
 use crate::host::untrusted;
+use crate::host::untrusted::paths;
 use ring::digest::{Context, SHA256};
 use rocketmq_agent_domain::rocketmq::commit_log::{Frame, HEADER, chunks, frame, frame_size};
-use rustix::fs::{Advice, Mode, OFlags, fadvise};
+use rustix::fs::{Advice, OFlags, fadvise};
 use std::{
     fs::{self, File},
     io,
@@ -84,7 +85,7 @@ impl Files {
     pub fn open(folder: &Path) -> Result<Self, LogError> {
         let failed = |source| LogError::read(folder, source);
         let mut files = Vec::new();
-        let entries = match fs::read_dir(folder) {
+        let entries = match paths::read_dir(folder) {
             Ok(entries) => entries,
             Err(error) if error.kind() == io::ErrorKind::NotFound => {
                 return Ok(Self { folder: folder.to_owned(), files, is_cached: true });
@@ -152,7 +153,7 @@ impl Files {
     pub(super) fn open_file(&self, start: u64, how: OFlags) -> Result<File, io::Error> {
         // Open regular files only, and never block on a FIFO or follow a link, even as RocketMQ's account.
         let flags = how | OFlags::NOFOLLOW | OFlags::NONBLOCK | OFlags::CLOEXEC;
-        let file = File::from(rustix::fs::open(self.path(start), flags, Mode::from_raw_mode(MODE))?);
+        let file = paths::open_with(self.path(start), flags, MODE)?;
         if file.metadata()?.is_file() {
             Ok(file)
         } else {
@@ -387,7 +388,7 @@ impl Files {
                 file.sync_all().map_err(LogError::write(&path))?;
             }
         }
-        let folder = File::open(&self.folder).map_err(LogError::write(&self.folder))?;
+        let folder = paths::open(&self.folder).map_err(LogError::write(&self.folder))?;
         folder.sync_all().map_err(LogError::write(&self.folder))
     }
 }

@@ -1,11 +1,11 @@
 //! Whole files of a log: moves them between folders, and gives copies their age.
 
 use super::{Files, LogError};
+use crate::host::untrusted::paths;
 use rocketmq_agent_domain::rocketmq::commit_log::frame;
 use rustix::fs::OFlags;
 use std::{
-    fs::{self, File},
-    io,
+    fs, io,
     path::Path,
     time::{Duration, SystemTime},
 };
@@ -28,7 +28,7 @@ impl Files {
         while let Some((start, _)) = self.files.pop_if(|(start, _)| *start >= offset) {
             fs::rename(self.path(start), folder.join(format!("{start:020}"))).map_err(unwritten(folder))?;
         }
-        [folder, &self.folder].into_iter().try_for_each(|it| File::open(it)?.sync_all()).map_err(unwritten(folder))
+        [folder, &self.folder].into_iter().try_for_each(|it| paths::open(it)?.sync_all()).map_err(unwritten(folder))
     }
 
     /// Dates the copied files that end by an offset back to the time at which they became full. Retention goes by the

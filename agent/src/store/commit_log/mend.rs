@@ -4,6 +4,7 @@
 //! zeros in between, its broker would hand them to consumers.
 
 use super::{Bounds, Files, Flaw, LogError};
+use crate::host::untrusted::paths;
 use crate::host::{clock, files, untrusted};
 use rocketmq_agent_domain::rocketmq::commit_log::placeholder;
 use rustix::fs::OFlags;
@@ -89,7 +90,7 @@ impl Files {
             work(&file)?;
             age.map_or(Ok(()), |age| file.set_modified(age))?;
             file.sync_all()?;
-            if is_new { File::open(&self.folder)?.sync_all() } else { Ok(()) }
+            if is_new { paths::open(&self.folder)?.sync_all() } else { Ok(()) }
         };
         changed().map_err(|source| LogError::Write { path: self.path(start), source })?;
         self.files = Self::open(&self.folder)?.files;
@@ -111,7 +112,7 @@ impl Files {
                 file.write_all(&self.bytes(from..end.min(from + COPY)).map_err(io::Error::other)?)?;
             }
             file.sync_all()?;
-            File::open(&folder)?.sync_all()
+            paths::open(&folder)?.sync_all()
         };
         kept().map_err(|source| LogError::Write { path: path.clone(), source })
     }

@@ -3,6 +3,7 @@
 use super::{Queue, UNIT, folder};
 use crate::{
     host::untrusted,
+    host::untrusted::paths,
     rocketmq::remoting::StoredMessage,
     store::commit_log::{Files, LogError},
 };
@@ -109,5 +110,5 @@ fn move_folder(from: &Path, to: &Path) -> io::Result<()> {
     let above = to.with_file_name("");
     fs::create_dir_all(&above)?;
     fs::rename(from, to)?;
-    fs::File::open(above)?.sync_all()
+    paths::open(above)?.sync_all()
 }

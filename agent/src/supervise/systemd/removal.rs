@@ -6,6 +6,7 @@ use super::{
     bus::{ManagerProxy, Snapshot},
     is_booted, manager, units,
 };
+use crate::host::untrusted::paths;
 use rocketmq_agent_domain::{
     desired::unit::{self, FIRST_LINE},
     vocabulary::{InstanceName, LocalNames},
@@ -46,7 +47,7 @@ fn unit_files_in(folder: &Path, own: &LocalNames) -> Result<UnitFiles, Superviso
     let names = found.instances.iter().filter_map(|instance| unit::name(own, instance).ok());
     for name in names.chain([own.slice()]) {
         let file = folder.join(&name);
-        if fs::read_to_string(&file).is_ok_and(|text| text.starts_with(FIRST_LINE)) {
+        if paths::read_to_string(&file).is_ok_and(|text| text.starts_with(FIRST_LINE)) {
             found.own.push(file);
         }
         let drop_ins = folder.join(format!("{name}.d"));

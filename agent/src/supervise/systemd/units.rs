@@ -3,6 +3,7 @@
 
 use super::{Shared, bus::ManagerProxy, manager, release};
 use crate::{
+    host::untrusted::paths,
     host::{accounts, files, unprivileged, untrusted::Budget},
     supervise::{SupervisorError, evidence, locks, output},
 };
@@ -169,7 +170,7 @@ pub(super) async fn reload(manager: &ManagerProxy<'static>) -> Result<(), Superv
 /// Returns the instances that have a unit created by the agent with these names.
 pub(super) fn instances(folder: &Path, own: &LocalNames) -> io::Result<Vec<InstanceName>> {
     let mut names = Vec::new();
-    let entries = match fs::read_dir(folder) {
+    let entries = match paths::read_dir(folder) {
         Ok(entries) => entries,
         Err(error) if error.kind() == io::ErrorKind::NotFound => return Ok(names),
         Err(error) => return Err(error),
@@ -178,14 +179,14 @@ pub(super) fn instances(folder: &Path, own: &LocalNames) -> io::Result<Vec<Insta
         let entry = entry?;
         let file = entry.file_name();
         let name = file.to_str().and_then(|name| own.instance_of(name));
-        let ours = || fs::read_to_string(entry.path()).is_ok_and(|text| text.starts_with(FIRST_LINE));
+        let ours = || paths::read_to_string(entry.path()).is_ok_and(|text| text.starts_with(FIRST_LINE));
         names.extend(name.filter(|_| ours()));
     }
     Ok(names)
 }
 
 pub(super) fn read(path: &Path) -> Result<Option<String>, SupervisorError> {
-    match fs::read_to_string(path) {
+    match paths::read_to_string(path) {
         Ok(text) => Ok(Some(text)),
         Err(error) if error.kind() == io::ErrorKind::NotFound => Ok(None),
         Err(source) => Err(SupervisorError::Look { what: path.display().to_string(), source }),

@@ -17,9 +17,10 @@
 mod seal;
 
 use crate::host::files::{self, FileError};
+use crate::host::untrusted::paths;
 use rocketmq_agent_domain::register::{Effect, Entry, Life, Recovered, Vote};
 use std::{
-    fs::{self, File},
+    fs,
     io::Read,
     path::{Path, PathBuf},
 };
@@ -169,14 +170,19 @@ impl Ledger {
         if vote.is_none() {
             let damaged = self.folder.join("vote.damaged");
             warn!("{} is damaged: this host votes again once a change is committed with it", path.display());
-            fs::copy(&path, &damaged).map_err(files::failed(files::Doing::Write, &damaged))?;
+            files::write_file(
+                &damaged,
+                &paths::read(&path).map_err(files::failed(files::Doing::Read, &path))?,
+                0o600,
+                None,
+            )?;
         }
         Ok(vote)
     }
 
     fn new_life(&self) -> Result<Life, LedgerError> {
         let (path, mut bytes) = (PathBuf::from("/dev/urandom"), [0; 8]);
-        let read = File::open(&path).and_then(|mut file| file.read_exact(&mut bytes));
+        let read = paths::open(&path).and_then(|mut file| file.read_exact(&mut bytes));
         read.map_err(files::failed(files::Doing::Read, &path))?;
         Ok(Life(u64::from_le_bytes(bytes)))
     }
@@ -195,7 +201,7 @@ impl Ledger {
     fn names(&self, folder: &Path) -> Result<Vec<String>, LedgerError> {
         let failed = files::failed(files::Doing::Read, folder);
         let mut names = Vec::new();
-        for entry in fs::read_dir(folder).map_err(&failed)? {
+        for entry in paths::read_dir(folder).map_err(&failed)? {
             names.extend(entry.map_err(&failed)?.file_name().into_string());
         }
         Ok(names)

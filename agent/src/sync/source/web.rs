@@ -4,15 +4,12 @@
 use super::{super::LONGEST_MESSAGE, SourceError};
 use crate::{
     config::{door, settings},
+    host::untrusted::paths,
     host::{files::open_to_others, web},
 };
 use reqwest::{Certificate, Client, Identity, RequestBuilder, Response, Url, redirect};
 use rocketmq_agent_domain::vocabulary::Line;
-use std::{
-    fs::{self, File},
-    path::Path,
-    time::Duration,
-};
+use std::{path::Path, time::Duration};
 
 const CONNECT: Duration = Duration::from_secs(3);
 /// Timeout for a complete answer, including connecting. Watches have no such timeout.
@@ -76,7 +73,7 @@ impl Web {
 /// Returns the content of a file that nobody else may read.
 pub(super) fn secret(path: &Path) -> Result<String, SourceError> {
     let failed = |source| SourceError::File { path: path.to_owned(), source };
-    let file = File::open(path).map_err(failed)?;
+    let file = paths::open(path).map_err(failed)?;
     if let Some(mode) = open_to_others(path, &file.metadata().map_err(failed)?) {
         return Err(SourceError::Open { path: path.to_owned(), mode });
     }
@@ -84,7 +81,7 @@ pub(super) fn secret(path: &Path) -> Result<String, SourceError> {
 }
 
 fn read(path: &Path) -> Result<Vec<u8>, SourceError> {
-    fs::read(path).map_err(|source| SourceError::File { path: path.to_owned(), source })
+    paths::read(path).map_err(|source| SourceError::File { path: path.to_owned(), source })
 }
 
 /// Returns an address without its query and fragment, which may contain a token.

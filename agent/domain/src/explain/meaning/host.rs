@@ -8,6 +8,10 @@ meanings! {
         "The account that RocketMQ runs as cannot be used." => "运行 RocketMQ 的账号无法使用。",
         "Nothing starts until it can." => "在它可用之前什么也不启动。",
         "`rocketmq-agent doctor account` shows what is wrong with it." => "`rocketmq-agent doctor account` 会说明它哪里不对。";
+    "certificate-expires":
+        "A certificate of the agent or of an instance has less than 14 days left." => "agent 或某个实例的证书剩余不到 14 天。",
+        "After its end, clients and hosts that verify it cannot connect." => "过期之后，校验证书的客户端和主机无法连接。",
+        "Renew it with a new key: RocketMQ reloads a certificate only then." => "用新的私钥更新它：只有这样 RocketMQ 才会重新加载证书。";
     "cluster-file-not-taken":
         "The cluster file on this host has a mistake or does not fit this host. The agent keeps the last valid one." => "现有的集群文件有错误或不适合这台主机，仍按上一份执行。",
         "Your edit has no effect." => "所做的修改没有生效。",

@@ -3,6 +3,7 @@
 //! Data only. A finding itself adds the names and numbers of the case.
 
 mod admission;
+mod clients;
 mod host;
 mod operations;
 mod resend;
@@ -63,10 +64,14 @@ pub struct Chapter {
     pub meanings: &'static [Meaning],
 }
 
-pub static CHAPTERS: [Chapter; 8] = [
+pub static CHAPTERS: [Chapter; 9] = [
     Chapter {
         title: Text::fixed("An instance runs but has a problem", "实例在运行，但不正常"),
         meanings: serving::MEANINGS,
+    },
+    Chapter {
+        title: Text::fixed("A topic or its clients have a problem", "主题或它的客户端有问题"),
+        meanings: clients::MEANINGS,
     },
     Chapter {
         title: Text::fixed("An instance ended or cannot start", "实例结束了，或不能启动"),

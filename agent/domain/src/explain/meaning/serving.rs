@@ -56,6 +56,10 @@ meanings! {
         "The master has delivered no message of a delay level for a minute, although one is due." => "某个延迟级别有消息已到期，主节点却一分钟没有投递。",
         "The messages are stored, but consumers do not get them. Retries of push consumers use these levels too." => "消息已经存储，但消费者收不到。push 消费者的重试也使用这些级别。",
         "Restart the broker. RocketMQ 4.x silently stops a level that runs out of memory, so raise heap and direct_memory if it happens again." => "重启这个 broker。RocketMQ 4.x 在内存不足时会悄悄停止一个级别，所以如果再次发生，请增大 heap 和 direct_memory。";
+    "disk-deletes":
+        "The disk of a store is at least 85 % full." => "存储所在的磁盘已用至少 85 %。",
+        "Every broker on it deletes its oldest messages now, read or not." => "这块磁盘上的每个 broker 正在删除最早的消息，不论是否已读。",
+        "Free space or enlarge the disk. `rocketmq-agent consumers` shows who has lost messages." => "腾出空间或扩容磁盘。`rocketmq-agent consumers` 显示哪些消费组丢了消息。";
     "disk-fills":
         "At its present growth, the disk of the store will soon be 90 % full." => "按最近的速度，存储所在的磁盘很快会用到 90%。",
         "From 85 % on RocketMQ deletes messages before they expire. At 90 % it accepts no more." => "超过 85% 时 RocketMQ 会提前删除未过期的消息，到 90% 就不再接收。",

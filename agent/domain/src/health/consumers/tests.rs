@@ -19,9 +19,13 @@ fn reading(offsets: &[i64], connections: u64) -> Reading {
         queue,
         offset: *offset,
         end: 9,
-        read_until: None,
+        ..Progress::default()
     };
-    Reading { queues: offsets.iter().zip(0..).map(queue).collect(), is_active: false, connections: Some(connections) }
+    Reading {
+        queues: offsets.iter().zip(0..).map(queue).collect(),
+        connections: Some(connections),
+        ..Reading::default()
+    }
 }
 
 fn minute(count: u64) -> Timestamp {
@@ -130,7 +134,7 @@ fn unread_messages_expire_soon_in_the_last_quarter_of_their_retention() {
     };
     assert_eq!(aged(53, false), "");
     assert!(aged(54, false).contains("in 18 h"), "{}", aged(54, false));
-    assert_eq!(aged(90, true), "", "an abandoned group warns once, not for ever");
+    assert_eq!(aged(90, true), "RocketMQ has deleted messages of T that consumer group G had not read");
 }
 
 #[test]
@@ -151,4 +155,23 @@ fn a_report_keeps_the_worst_backlogs_of_thousands() {
         (Backlog { is_quiet: true, ..stuck.clone() }, Backlog::new("G", "T", 6, &thresholds("max_lag = 10")));
     let kept = worst(many.chain([quiet, stuck.clone(), near.clone()]).collect());
     assert_eq!((kept.len(), &kept[0], kept[1].lag, kept.last()), (REPORTED, &stuck, 4999, Some(&near)));
+}
+
+#[test]
+fn deleted_messages_are_no_lag_and_are_a_finding_for_a_group_that_had_an_offset() {
+    let seen = |has_offset| {
+        let mut it = reading(&[0], 0);
+        (it.queues[0].start, it.queues[0].has_offset) = (9, has_offset);
+        let found = watch("")(0, it);
+        (found.lag, ids(found))
+    };
+    assert_eq!([seen(true), seen(false)], [(0, vec!["unread-deleted".into()]), (0, vec![])]);
+}
+
+#[test]
+fn a_broadcasting_group_is_never_stuck() {
+    let (mut see, mut it) = (watch(""), reading(&[0], 1));
+    it.readers.broadcasts = true;
+    let found = [0, 60].map(|at| see(at, it.clone()))[1].clone();
+    assert_eq!((found.lag, found.standing(), ids(found)), (0, Standing::Broadcasting, vec![]));
 }

@@ -61,4 +61,14 @@ findings! {
     DOWN_GROUP: "down",
         "no member of {group} answers, so its messages cannot be read", ""
         => "{group} 没有成员回答，它的消息无法读取", "";
+    CERTIFICATE_EXPIRES: "certificate-expires" [Alarm],
+        "the certificate {file} expires within {days} d",
+        "renew it together with its key; `rocketmq-agent doctor tls` checks what is served"
+        => "证书 {file} 将在 {days} 天内过期",
+        "连同私钥一起更新它；`rocketmq-agent doctor tls` 检查实际使用的证书";
+    CERTIFICATE_EXPIRED: "certificate-expires" [Alarm],
+        "the certificate {file} has expired",
+        "renew it together with its key; `rocketmq-agent doctor tls` checks what is served"
+        => "证书 {file} 已过期",
+        "连同私钥一起更新它；`rocketmq-agent doctor tls` 检查实际使用的证书";
 }

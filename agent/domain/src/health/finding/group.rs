@@ -3,10 +3,10 @@
 use crate::messages::findings;
 
 findings! {
-    CONTROLLER_UNREACHABLE: "controller-unreachable",
+    CONTROLLER_UNREACHABLE: "controller-unreachable" [ControllerEcho],
         "controller {address} does not answer: {why}", ""
         => "controller {address} 没有回答：{why}", "";
-    NO_LEADER: "no-leader",
+    NO_LEADER: "no-leader" [ControllerEcho],
         "it knows no leader of the controllers ({answering} of {all} answer)",
         "start a majority of the controllers: only then can they elect a leader, and after that masters"
         => "它不知道哪个 controller 是领导者；{all} 个 controller 中有 {answering} 个回答",
@@ -25,7 +25,7 @@ findings! {
         "it registers as soon as ‹a {controller} has given it a role; check the controllers and its broker.log›‹its group has elected a {leader}; check its broker.log›"
         => "NameServer {namesrv} 的 {group} 里没有它",
         "‹{controller} 给它角色之后它就会注册；查看 controller 和它的 broker.log›‹组里选出 {leader} 之后它就会注册；查看它的 broker.log›";
-    NO_MASTER: "no-master",
+    NO_MASTER: "no-master" [GroupEcho],
         "{group} has no master at NameServer {namesrv}, so clients cannot send to it",
         "‹a {controller} elects a member that is in sync; check that those members run›‹a majority of its {members} must run to elect one›"
         => "NameServer {namesrv} 里 {group} 没有主节点：没有谁能向它发送",
@@ -45,15 +45,15 @@ findings! {
         "stop the broker that is not in cluster.toml"
         => "NameServer 里 {group} 的 brokerId 0 在 {master}，那不是组里的成员",
         "停掉不在 cluster.toml 里的那个";
-    MEMBER_UNREACHABLE: "member-unreachable",
+    MEMBER_UNREACHABLE: "member-unreachable" [GroupEcho],
         "the member of {group} at {address} does not answer: {why}", ""
         => "{group} 在 {address} 的成员没有回答：{why}", "";
-    SYNC_UNKNOWN_OF_GROUP: "sync-unknown",
+    SYNC_UNKNOWN_OF_GROUP: "sync-unknown" [ControllerEcho],
         "it is unknown which members of {group} are in sync: {why}",
         "check the controllers: without a leader they elect no other master"
         => "不知道 {group} 的哪些成员是同步的：{why}",
         "controller 没有领导者期间，不会选出另一个主节点";
-    SYNC_UNKNOWN: "sync-unknown",
+    SYNC_UNKNOWN: "sync-unknown" [ControllerEcho],
         "it is unknown whether it is in sync: {why}", "check the controllers"
         => "不知道它是否同步：{why}", "查看各 controller";
     EPOCH_AHEAD: "epoch-ahead",
@@ -61,12 +61,12 @@ findings! {
         "run `rocketmq-agent restart {instance} --now` on its host"
         => "它忽略自己在 epoch {other} 的当选，因为它已经见过 epoch {own}",
         "在它的主机上运行 `rocketmq-agent restart {instance} --now`";
-    TOO_FEW_IN_SYNC: "too-few-in-sync",
+    TOO_FEW_IN_SYNC: "too-few-in-sync" [GroupEcho],
         "too few members of {group} are in sync to accept messages ({count} of {all}, at least {least} needed)",
         "start the missing members; they get in sync by themselves"
         => "{group} 的 {all} 个成员中有 {count} 个同步，至少 {least} 个同步它才接收消息",
         "成员运行起来后会自己重新同步";
-    MEMBER_NOT_IN_SYNC: "member-not-in-sync",
+    MEMBER_NOT_IN_SYNC: "member-not-in-sync" [GroupEcho],
         "not all members of {group} are in sync ({count} of {all})", ""
         => "{group} 的 {all} 个成员中有 {count} 个同步", "";
     NOT_IN_SYNC: "not-in-sync",

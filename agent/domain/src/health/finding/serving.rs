@@ -3,19 +3,19 @@
 use crate::messages::findings;
 
 findings! {
-    STARTING: "starting",
+    STARTING: "starting" [State],
         "it has just started and has not been checked yet", ""
         => "它刚刚启动，还没有问过它", "";
-    NOT_ANSWERING: "not-answering",
+    NOT_ANSWERING: "not-answering" [State],
         "its process runs but does not answer: {why}", ""
         => "它的进程在运行，但不回答：{why}", "";
     STOPPING: "stopping",
         "it is stopping and flushing its store", ""
         => "它正在停止，并把存储写到磁盘", "";
-    STOPPED: "stopped",
+    STOPPED: "stopped" [State],
         "it is not running yet", ""
         => "它还没有运行", "";
-    STOPPED_WITH: "stopped",
+    STOPPED_WITH: "stopped" [State],
         "it ended with {exit}", ""
         => "它已结束（{exit}）", "";
     AGENT_ENDING: "agent-ending",
@@ -68,35 +68,35 @@ findings! {
         => "无法读取它运行所用的配置：{why}", "";
     CONFIG_DIFFERS: "config-differs",
         "it runs with {key} = {found}, but the rendered value is \"{wanted}\"",
-        "restart it to restore the value. Somebody changed it online, or this release does not accept it"
+        "restart it to restore the value‹, or keep it with `{line}` in [broker.config]›. Somebody changed it online, or this release does not accept it"
         => "它运行所用的 {key} = {found}，而生成的是 \"{wanted}\"",
-        "有人在线改过，或这个版本不认识这个值；重启会恢复";
+        "有人在线改过，或这个版本不认识这个值；重启会恢复‹；要保留它，在 [broker.config] 中写 `{line}`›";
     CONFIG_UNNAMED: "config-unnamed",
         "it runs with {key} = \"{found}\", which cluster.toml does not set (RocketMQ's default is \"{default}\")",
-        "if this is intended, set it in [broker.config], so that every host has it"
+        "its next restart drops this value. To keep it, write `{key} = \"{found}\"` in [broker.config]"
         => "它运行所用的 {key} = \"{found}\"，而 cluster.toml 没有设置它（RocketMQ 的默认值是 \"{default}\"）",
-        "如果这是有意的，写进 [broker.config]：这样每台主机都有";
-    SYNC_LOWERED: "sync-lowered",
+        "下次重启会丢掉这个值。要保留它，在 [broker.config] 中写 `{key} = \"{found}\"`";
+    SYNC_LOWERED: "sync-lowered" [GroupEcho],
         "it acknowledges sends without its slave ({key} = 1), so new messages have only one copy",
         "bring its slave back; once it has caught up, sends wait for it again (broker.sync = \"available\")"
         => "它不等从节点就确认发送（{key} = 1）：现在收到的消息只在它这里",
         "让从节点回来；从节点追上后，发送又会等它（broker.sync = \"available\"）";
-    SYNC_LOWERED_BY_ROLE: "sync-lowered",
+    SYNC_LOWERED_BY_ROLE: "sync-lowered" [GroupEcho],
         "it acknowledges sends without its slave (brokerRole = ASYNC_MASTER), so new messages have only one copy",
         "bring its slave back; once it has caught up, sends wait for it again (broker.alone_on_4x)"
         => "它不等从节点就确认发送（brokerRole = ASYNC_MASTER）：现在收到的消息只在它这里",
         "让从节点回来；从节点追上后，发送又会等它（broker.alone_on_4x）";
-    SYNC_LOWERED_TO: "sync-lowered",
+    SYNC_LOWERED_TO: "sync-lowered" [GroupEcho],
         "it acknowledges sends when {count} members have the message ({key} = {count}), fewer than cluster.in_sync asks for",
         "bring its slaves back; once they have caught up, sends wait for them again (broker.sync = \"available\")"
         => "消息在 {count} 个成员上就确认发送（{key} = {count}），少于 cluster.in_sync 的要求",
         "让从节点回来；从节点追上后，发送又会等它们（broker.sync = \"available\"）";
-    ACKNOWLEDGED_ALONE: "acknowledged-alone",
+    ACKNOWLEDGED_ALONE: "acknowledged-alone" [Risk, GroupEcho],
         "it has acknowledged messages without a slave since {since}, from offset {offset} on; only its own disk has them",
         "keep its store, and bring it and its slave back"
         => "从 {since} 起（偏移 {offset} 之后），它不等从节点就确认了消息；这些消息只在它自己的磁盘上",
         "保留它的存储，并让它和从节点都恢复运行";
-    ACKNOWLEDGED_UNFLUSHED: "acknowledged-alone",
+    ACKNOWLEDGED_UNFLUSHED: "acknowledged-alone" [Risk, GroupEcho],
         "it has acknowledged messages without a slave since {since}, from offset {offset} on, and did not wait for its disk; a power loss loses the newest ones",
         "keep its store, and bring it and its slave back"
         => "从 {since} 起（偏移 {offset} 之后），它不等从节点、也不等磁盘就确认了消息；断电会丢失最新的消息",
@@ -106,10 +106,10 @@ findings! {
         "run `rocketmq-agent restart {instance}` on its host. The agent does not restart it for this alone"
         => "它是用 ASYNC_FLUSH 启动的，断电可能丢失只在它这里的已确认消息；有待重启",
         "在它的主机上运行 `rocketmq-agent restart {instance}`。agent 不会只为此重启它";
-    SYNC_STRICT: "sync-strict",
+    SYNC_STRICT: "sync-strict" [GroupEcho],
         "no send to it returns SEND_OK until its slave is back (broker.sync = \"strict\")", ""
         => "从节点回来之前，发给它的消息都得不到 SEND_OK（broker.sync = \"strict\"）", "";
-    SYNC_NOT_LOWERED: "sync-not-lowered",
+    SYNC_NOT_LOWERED: "sync-not-lowered" [GroupEcho],
         "until its slave is back, it stores sends but answers SLAVE_NOT_AVAILABLE",
         "bring its slave back. With broker.alone_on_4x = true, a master of 4.x that started with SYNC_FLUSH goes on alone"
         => "从节点回来之前，发给它的消息会存下，但回答 SLAVE_NOT_AVAILABLE",
@@ -122,7 +122,7 @@ findings! {
         "run `rocketmq-agent restart {host}/{instance}`, or set [rollout] after_updates = true"
         => "它仍在使用已被更新替换的 {file}",
         "运行 `rocketmq-agent restart {host}/{instance}`，或设置 [rollout] after_updates = true";
-    DRAINED: "drained",
+    DRAINED: "drained" [NoSends],
         "its host is drained‹ ({why})›‹ until {until}›: clients use the other hosts",
         "`rocketmq-agent host undrain HOST` lets clients use it again"
         => "它的主机正在维护‹（{why}）›‹，到 {until} 为止›：客户端使用其他主机",
@@ -145,12 +145,12 @@ findings! {
         "`rocketmq-agent group remove {group}` finishes it, `group recommission {group}` keeps the group"
         => "{group} 正在移除：客户端发送到其他组，并读完这个组剩下的消息",
         "`rocketmq-agent group remove {group}` 完成移除，`group recommission {group}` 保留这个组";
-    NEW_MASTER: "new-master",
+    NEW_MASTER: "new-master" [NoSends],
         "it is new, and accepts no messages until it has the topics of {groups}",
         "wait: it gets them when its slave is in sync and those masters answer"
         => "它是新的主节点，得到 {groups} 的主题之前不接收消息",
         "请等待：它的从节点同步并且那些主节点回答之后，它就会得到";
-    READ_ONLY: "read-only",
+    READ_ONLY: "read-only" [NoSends],
         "it accepts no messages, because it runs with brokerPermission = {permission}",
         "restart it, or run `mqadmin updateBrokerConfig -k brokerPermission -v 6`: somebody removed its write permission online"
         => "它不接收消息：它运行所用的 brokerPermission = {permission}",
@@ -160,7 +160,7 @@ findings! {
         "run `mqadmin addWritePerm -n '{namesrvs}' -b {group}`"
         => "NameServer {namesrvs} 的客户端不向它发送：有人从那里的路由中去掉了它的写权限",
         "运行 `mqadmin addWritePerm -n '{namesrvs}' -b {group}`";
-    FENCE_LIFTING: "read-only",
+    FENCE_LIFTING: "read-only" [NoSends],
         "it accepts no messages yet: the agent is giving its write permission back", "wait: that takes seconds"
         => "它还不接收消息：agent 正在恢复它的写权限", "请等待：只需几秒";
     RESTART_FENCE: "restart-fence",
@@ -169,12 +169,12 @@ findings! {
     PROMOTED_ALONE: "promoted",
         "it was promoted to master of its group, and accepts sends as soon as it can acknowledge them", ""
         => "它成为了它的组的主节点，一旦能够确认发送就开始接收", "";
-    LEASE_ENDED: "cut-off",
+    LEASE_ENDED: "cut-off" [GroupEcho],
         "the agent ended it: it had lost its slaves and the controllers, which may have elected another master",
         "check the network between the hosts. It starts again when the controllers answer"
         => "agent 结束了它：它与从节点和 controller 都失去了联系，而 controller 可能已经选出另一个主节点",
         "检查主机之间的网络。controller 有回答后它会重新启动";
-    CUT_OFF: "cut-off",
+    CUT_OFF: "cut-off" [GroupEcho],
         "it accepts no messages: its host is cut off from the others, which may give its group another master",
         "start the other hosts and their agents, or check the network between the hosts"
         => "它不接收消息：它的主机与其他主机失去联系，而它们可能为它的组换一个主节点",
@@ -184,33 +184,33 @@ findings! {
         "wait: that takes seconds. If it stays, read `journalctl -u rocketmq-agent`"
         => "它还不接收消息：它的日志可能丢了末尾，读得更远的消费者要先退回",
         "请等待：只需几秒。如果一直如此，查看 `journalctl -u rocketmq-agent`";
-    NOT_REWOUND: "not-rewound",
+    NOT_REWOUND: "not-rewound" [Risk, Alarm],
         "its log lost its end at offset {offset}, and the agent cannot move its consumers back: they may skip new messages",
         "`journalctl -u rocketmq-agent` names the cause. The agent moves them back as soon as the broker lets it"
         => "它的日志在偏移量 {offset} 处丢了末尾，而 agent 无法把消费者退回：它们可能跳过新消息",
         "`journalctl -u rocketmq-agent` 会说明原因。broker 一旦允许，agent 就会把它们退回";
-    MASTER_UNREACHABLE: "master-unreachable",
+    MASTER_UNREACHABLE: "master-unreachable" [GroupEcho],
         "its master‹ {master}› does not answer: {why}", "‹check host {host}›"
         => "它的主节点‹ {master} ›没有回答：{why}", "‹查看主机 {host}›";
-    SLAVE_UNREACHABLE: "slave-unreachable",
+    SLAVE_UNREACHABLE: "slave-unreachable" [GroupEcho],
         "its slave‹ on {on}› does not answer: {why}", "‹check host {host}›"
         => "它的从节点‹（{on}）›没有回答：{why}", "‹查看主机 {host}›";
-    NO_REPLICATION_OF_SLAVE: "no-replication",
+    NO_REPLICATION_OF_SLAVE: "no-replication" [GroupEcho],
         "it is not connected to its master's HA port‹ {address}›",
         "wait: it connects after its next registration (30 s). If it does not, open listenPort+1 between the hosts"
         => "它没有连到主节点的 HA 端口‹ {address}›",
         "它在下一次注册（30 秒）之后会连上；如果一直如此，在主机之间开放 listenPort+1";
-    NO_REPLICATION_OF_MASTER: "no-replication",
+    NO_REPLICATION_OF_MASTER: "no-replication" [GroupEcho],
         "no slave is connected to its HA port",
         "wait: the slave connects after its next registration (30 s). If it does not, open listenPort+1 between the hosts"
         => "没有从节点连到它的 HA 端口",
         "从节点在下一次注册（30 秒）之后会连上；如果一直如此，在主机之间开放 listenPort+1";
-    SLAVES_NOT_CONNECTED: "no-replication",
+    SLAVES_NOT_CONNECTED: "no-replication" [GroupEcho],
         "{missing} of its {all} slaves are not connected to its HA port",
         "wait: a slave connects after its next registration (30 s). If it does not, open listenPort+1 between the hosts"
         => "它的 {all} 个从节点中有 {missing} 个没有连到它的 HA 端口",
         "从节点在下一次注册（30 秒）之后会连上；如果一直如此，在主机之间开放 listenPort+1";
-    REPLICATION_SETTLING: "replication-settling",
+    REPLICATION_SETTLING: "replication-settling" [GroupEcho],
         "replication has just connected and starts within seconds; until then, sends would time out", ""
         => "复制刚刚连上，几秒后开始；现在发送会超时", "";
     SLAVE_EMPTY: "slave-empty",
@@ -227,42 +227,42 @@ findings! {
         => "从节点比主节点多 {ahead}",
         "主节点丢了日志的末尾：它会停止，并在再次启动之前取回缺少的内容";
     LAGGING_SLAVE: "lagging",
-        "it is {lag} behind its master (broker.max_lag is {limit})", ""
-        => "它比主节点落后 {lag}（broker.max_lag 是 {limit}）", "";
+        "it is {lag} behind its master (broker.max_lag is {limit})‹, and catches up in about {minutes} min›", ""
+        => "它比主节点落后 {lag}（broker.max_lag 是 {limit}）‹，约 {minutes} 分钟后追上›", "";
     LAGGING_MASTER: "lagging",
-        "its slave‹ on {on}› is {lag} behind (broker.max_lag is {limit})", ""
-        => "它的从节点‹（{on}）›落后 {lag}（broker.max_lag 是 {limit}）", "";
+        "its slave‹ on {on}› is {lag} behind (broker.max_lag is {limit})‹, and catches up in about {minutes} min›", ""
+        => "它的从节点‹（{on}）›落后 {lag}（broker.max_lag 是 {limit}）‹，约 {minutes} 分钟后追上›", "";
     NO_HISTORY: "no-history",
         "it has no messages before offset {offset}: {missing} of older ones exist only on the master",
         "wait until they expire, or copy all messages again: `rocketmq-agent resync {instance}`"
         => "它没有偏移 {offset} 之前的历史：有 {missing} 更早的消息只在主节点上",
         "等到保留时间过去，或重新复制全部消息：`rocketmq-agent resync {instance}`";
-    DISK_REFUSES: "disk-full",
+    DISK_REFUSES: "disk-full" [NoSends],
         "its disk is {percent} % full; from 90 % on RocketMQ accepts no messages",
         "free space on it, or lower fileReservedTime so that messages expire sooner"
         => "它的磁盘已用 {percent} %；到 90 % RocketMQ 就不再接收消息",
         "在磁盘上腾出空间，或减小 fileReservedTime，让消息更早过期";
-    DISK_FAILED: "disk-read-only",
+    DISK_FAILED: "disk-read-only" [NoSends],
         "the kernel has stopped writing to the disk of its commit log; the agent fences it, because RocketMQ would still acknowledge messages",
         "check `dmesg` for a disk error, repair the disk, and reboot the host"
         => "内核已停止写入它的 commit log 所在的磁盘；agent 不让它接收发送，因为 RocketMQ 仍会确认消息",
         "用 `dmesg` 查看磁盘错误，修复磁盘，然后重启主机";
-    SENDS_HELD: "sends-held",
+    SENDS_HELD: "sends-held" [NoSends],
         "it accepts no messages: the agent fences it while its disk is full, because in its first minute a broker acknowledges messages that it cannot write",
         "free space on its disk; the agent then lets it accept messages again, without a restart"
         => "它不接收消息：磁盘满时 agent 不让它接收发送，因为 RocketMQ 在 broker 启动后的第一分钟会确认它写不下的消息",
         "在它的磁盘上腾出空间；之后 agent 会让它重新接收消息，不用重启";
-    LOG_GAP: "log-gap",
+    LOG_GAP: "log-gap" [NoSends, Risk],
         "its commit log has a gap at offset {offset}, where RocketMQ acknowledged messages that it could not write to a full disk; the agent fences it, because the next start drops everything behind the gap",
         "free space on its disk, then restart it: `rocketmq-agent restart INSTANCE --now`"
         => "它的 commit log 在偏移 {offset} 处有缺口：磁盘满时 RocketMQ 确认了它写不下的消息；它不接收消息，因为下次启动会丢弃缺口之后的一切",
         "在它的磁盘上腾出空间，然后重启它：`rocketmq-agent restart INSTANCE --now`";
-    DISK_DELETES: "disk-nearly-full",
-        "its disk is {percent} % full; from 85 % on RocketMQ deletes messages before they expire",
+    DISK_DELETES: "disk-deletes" [Risk, Alarm],
+        "its disk is {percent} % full, so RocketMQ deletes its oldest messages before they expire, also unread ones",
         "free space on it, or lower fileReservedTime so that messages expire sooner"
-        => "它的磁盘已用 {percent} %；超过 85 % RocketMQ 会提前删除未过期的消息",
+        => "它的磁盘已用 {percent} %，所以 RocketMQ 正在提前删除最早的消息，包括未读的",
         "在磁盘上腾出空间，或减小 fileReservedTime，让消息更早过期";
-    DISK_NEARLY_FULL: "disk-nearly-full",
+    DISK_NEARLY_FULL: "disk-nearly-full" [Alarm],
         "its disk is {percent} % full; at 90 % RocketMQ stops accepting messages",
         "free space on it, or lower fileReservedTime so that messages expire sooner"
         => "它的磁盘已用 {percent} %；到 90 % RocketMQ 就不再接收消息",
@@ -272,17 +272,17 @@ findings! {
         "free space on it, or lower fileReservedTime so that messages expire sooner"
         => "它的磁盘已用 {percent} %，每小时增加 {speed} %：大约‹ {minutes} 分钟›‹ {hours} 小时›后到 90 %",
         "在磁盘上腾出空间，或减小 fileReservedTime，让消息更早过期";
-    TIMER_BEHIND: "timer-behind",
+    TIMER_BEHIND: "timer-behind" [PartialOutage, Alarm],
         "it delivers timer messages {seconds} s late (limit: {limit} s)",
         "look for OutOfMemoryError in its store.log; if it is there, raise direct_memory in cluster.toml"
         => "它投递定时消息晚了 {seconds} 秒（限值：{limit} 秒）",
         "在它的 store.log 中查找 OutOfMemoryError；如果有，请在 cluster.toml 中增大 direct_memory";
-    DISPATCH_STALLED: "dispatch-stalled",
+    DISPATCH_STALLED: "dispatch-stalled" [PartialOutage, Alarm],
         "it has stopped adding messages to its queues, so consumers do not get the last {size} of its log",
         "make sure that its disk has room, then run `rocketmq-agent restart {instance}` on its host"
         => "它不再把消息加入队列，所以消费者收不到日志最后的 {size}",
         "确认它的磁盘有空间，然后在它的主机上运行 `rocketmq-agent restart {instance}`";
-    DELAYS_STALLED: "delays-stalled",
+    DELAYS_STALLED: "delays-stalled" [PartialOutage, Alarm],
         "it has stopped delivering the messages of delay level {level}; waiting: {count}",
         "run `rocketmq-agent restart {instance}` on its host. If it stops again, raise heap and direct_memory in cluster.toml"
         => "它不再投递延迟级别 {level} 的消息；等待中：{count}",
@@ -302,7 +302,7 @@ findings! {
         "check the NameServers, from which it gets its routes, and the masters"
         => "它会回答，但不知道去 broker 的路：{code} {message}",
         "它从 NameServer 得知路由：查看它们和主节点";
-    NO_ASSIGNMENT: "no-assignment",
+    NO_ASSIGNMENT: "no-assignment" [PartialOutage],
         "gRPC PushConsumers that start now get no messages, from any group ({code})",
         "start the missing master. With broker.acting = true, they can read without it"
         => "现在启动的 gRPC PushConsumer 收不到任何组的消息（{code}）",
@@ -344,7 +344,7 @@ findings! {
         "`rocketmq-agent copy-topics` lists and creates them, with their consumer groups"
         => "它没有其他主节点都有的 {count} 个主题：{topics}‹ 等，另有 {more} 个›",
         "`rocketmq-agent copy-topics` 会列出并建立它们，连同消费组";
-    TOPICS_LOST: "topics-lost",
+    TOPICS_LOST: "topics-lost" [Risk],
         "it lost {count} topics, consumer groups and offsets at once ({since}): {topics}‹ and {more} more›",
         "run `rocketmq-agent restore INSTANCE` on the master's host to create them again from a copy; if they were deleted on purpose, add --accept-loss"
         => "它一下子丢了 {count} 个主题、消费组和消费进度（{since}）：{topics}‹ 等，另有 {more} 个›",

@@ -113,7 +113,14 @@ fn facts(ha: Fact<HaConnection>, partner: Fact<PartnerFacts>) -> BrokerFacts {
             ("10.0.0.1:9876".parse().unwrap(), Fact::Known(addresses)),
             ("10.0.0.2:9876".parse().unwrap(), Fact::Unknown("connection refused".into())),
         ]),
-        pairs: vec![PairFacts { partner, ha_connection: ha, ha_reconnects: 0, behind_for: None, unauthorized: None }],
+        pairs: vec![PairFacts {
+            partner,
+            ha_connection: ha,
+            ha_reconnects: 0,
+            minutes_left: None,
+            behind_for: None,
+            unauthorized: None,
+        }],
     }
 }
 

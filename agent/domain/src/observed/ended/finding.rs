@@ -61,12 +61,12 @@ findings! {
         "lower the heap in cluster.toml, free memory, or add some"
         => "主机不能给 JVM 它的堆‹（{heap}）›‹；总共 {total}，可用 {available}›",
         "在 cluster.toml 中减小堆，或释放、增加内存";
-    DISK_FULL: "disk-full",
+    DISK_FULL: "disk-full" [NoSends],
         "the disk of {path} is full: {free} of {total} left",
         "free space or enlarge the disk; never delete files in commitlog by hand, lower fileReservedTime instead"
         => "{path} 所在的磁盘满了：总共 {total}，剩下 {free}",
         "腾出空间或扩大磁盘；绝不要手工删除 commitlog 里的文件，而是减小 fileReservedTime";
-    SOME_DISK_FULL: "disk-full",
+    SOME_DISK_FULL: "disk-full" [NoSends],
         "a disk that it writes to is full",
         "free space or enlarge the disk; never delete files in commitlog by hand, lower fileReservedTime instead"
         => "它要写的磁盘满了",
@@ -124,7 +124,7 @@ findings! {
         "run `rocketmq-agent restore INSTANCE` to restore the newest good copy. If there is none, copy the file from the slave or a backup: without topics.json the broker would know no topic"
         => "存储的 config 目录中有一个文件读不了，它的备份也读不了：{line}",
         "有好的副本时，`rocketmq-agent restore INSTANCE` 放回最新的一个；否则从从节点或备份放一个：没有 topics.json，broker 就不知道任何主题";
-    LOGS_DIFFER: "diverged",
+    LOGS_DIFFER: "diverged" [Risk],
         "its commit log differs from the other member's: {line}",
         "back up both stores, then decide whose messages to keep; the other member has to start over from that one"
         => "它的 commit log 与另一个成员的不同：{line}",

@@ -21,7 +21,10 @@ use crate::{
     topology::{self, Host, Topology},
     vocabulary::{Role, Size, blanked},
 };
-use std::collections::{BTreeMap, BTreeSet};
+use std::{
+    collections::{BTreeMap, BTreeSet},
+    path::Path,
+};
 
 type Config = BTreeMap<String, String>;
 
@@ -100,8 +103,7 @@ fn of_keys(broker: &Running, rendered: &Config, topology: &Topology, members: us
     let differs = |(key, is): (&String, &String)| {
         let is = is.trim();
         // The agent switches a flush mode that nobody chose, and the way in which an elected master waits for all.
-        let is_managed =
-            key == flush::KEY && flush::is_switchable(rendered) || waits_for_all && OnlineKey::is_of_quorum(key);
+        let is_managed = flush::is_managed(key, rendered) || waits_for_all && OnlineKey::is_of_quorum(key);
         let is_of_acl = topology.acl.is_some() && acl::derived_key(key).is_some();
         let follows_port = key == "haListenPort" && is == (u32::from(broker.address.port()) + 1).to_string();
         let is_elected = broker.role() == Role::Member && ["brokerId", "brokerRole"].contains(&key.as_str());
@@ -174,13 +176,21 @@ fn of_broker(broker: &Running, host: &Host, seat: &BrokerSeat, topology: &Topolo
     let log = broker.folder("storePathCommitLog").unwrap_or_else(|| store.join("commitlog"));
     // A commit log inside the store moves with it.
     let moves_along = store != folders.store() && log == store.join("commitlog");
-    let log = (!moves_along).then_some((log, folders.commit_log()));
-    let moved = [Some((store, folders.store())), log].into_iter().flatten().filter(|(is, wanted)| is != wanted);
-    all.extend(moved.map(|(is, wanted)| {
-        let (is, wanted) = (is.display(), wanted.display());
+    if log.to_string_lossy().contains(',') {
+        all.push(text!(
+            "{group} on {name} has its commit log on several disks, which the agent cannot run: do not hand it over",
+            "{name} 上 {group} 的 commit log 在多块磁盘上，agent 无法运行它：不要交接它"
+        ));
+        return all;
+    }
+    let own = Path::new(folders.home.file_name().unwrap_or_default());
+    let log = (!moves_along).then_some((log, folders.commit_log(), "commit_log_dir", own.join("commitlog")));
+    let places = [Some((store, folders.store(), "store_dir", own.to_owned())), log].into_iter().flatten();
+    all.extend(places.filter(|(is, wanted, ..)| is != wanted).map(|(is, wanted, key, below)| {
+        let (dir, is, wanted, below) = (is.parent().unwrap_or(&is).display(), is.display(), wanted.display(), below.display());
         text!(
-            "the messages of {group} on {name} are in another folder: stop the broker, then move {is} to {wanted}",
-            "{name} 上 {group} 的消息在别处：它停止之后，把 {is} 移到 {wanted}"
+            "the messages of {group} on {name} are in another folder. To keep them on their disk, set {key} = \"{dir}\" for it, stop the broker, and rename {is} to {dir}/{below}. Otherwise stop it, check the free space, and move {is} to {wanted}",
+            "{name} 上 {group} 的消息在别处。要让它们留在原来的磁盘上，为它设置 {key} = \"{dir}\"，停止 broker，再把 {is} 改名为 {dir}/{below}。否则在它停止之后检查剩余空间，把 {is} 移到 {wanted}"
         )
     }));
     all

@@ -88,7 +88,7 @@ fn set(broker: &Running, version: Version) -> Config {
         // The accounts are in the store by now, and the agent's folders have no plain_acl.yml to read again.
         is_secret(key) || acl::derived_key(key).is_some() || key == "migrateAuthFromV1Enabled"
     };
-    let is_managed = |key: &str| key == flush::KEY && flush::is_switchable(&broker.config);
+    let is_managed = |key: &str| flush::is_managed(key, &broker.config);
     keys.filter(|(key, value)| !is_of_acl(key) && !is_managed(key) && is_set(key, value, version)).collect()
 }
 

@@ -96,6 +96,22 @@ pub enum Plan {
 }
 
 impl Plan {
+    /// Returns each set of groups whose masters it drains at the same time.
+    pub fn drains<'p>(&'p self, placement: &'p Placement) -> Vec<Vec<&'p str>> {
+        let mut sets = Vec::from_iter(self.moves().iter().map(|(group, _)| vec![group.as_str()]));
+        match self {
+            Self::Commit { operation: Operation::Drain { host, .. }, .. } => {
+                sets.push(placement.masters_on(host).map(BrokerName::as_str).collect());
+            }
+            Self::Commit { .. } => sets.clear(),
+            Self::Intent(Aim::Convert { .. }) => {
+                sets = placement.group_names().into_iter().map(|it| vec![it.as_str()]).collect()
+            }
+            _ => {}
+        }
+        sets
+    }
+
     pub fn moves(&self) -> &[Move] {
         match self {
             Self::Nothing => &[],

@@ -128,7 +128,7 @@ pub enum Due {
 }
 
 /// Compares the wanted values with those that the broker reports. `before` holds the wanted values at the last time
-/// that this process ran with all of them. If they are still wanted, somebody else caused the difference.
+/// that this process ran with all of them. Where one is still wanted, a person caused the difference, and it stays.
 pub fn due(wanted: &Live, running: &BTreeMap<String, String>, before: Option<&Live>) -> Due {
     let mut change = OnlineConfig::default();
     let all = before.map_or_else(|| wanted.clone(), |before| after(before, wanted));
@@ -138,7 +138,9 @@ pub fn due(wanted: &Live, running: &BTreeMap<String, String>, before: Option<&Li
     }
     // The release does not have a key that the broker does not report.
     change.0.retain(|key, value| running.get(key.name()).is_some_and(|found| found != value));
-    match (change.is_empty(), before == Some(wanted)) {
+    let agrees = change.is_empty();
+    change.0.retain(|key, _| before.is_none_or(|before| before.get(key) != wanted.get(key)));
+    match (agrees, change.is_empty()) {
         (true, _) => Due::Nothing,
         (false, true) => Due::Drifted,
         (false, false) => Due::Set(change),
@@ -188,12 +190,14 @@ mod tests {
     }
 
     #[test]
-    fn what_somebody_else_changed_is_left_alone_until_the_file_changes() {
+    fn what_somebody_else_changed_is_left_alone_until_the_file_changes_that_key() {
         let wanted = live(V5, &file(&[("fileReservedTime", "24")]));
         let broker = running(V5, &[("fileReservedTime", "48")]);
         assert_eq!(due(&wanted, &broker, Some(&wanted)), Due::Drifted);
         let next = live(V5, &file(&[("fileReservedTime", "24"), ("traceOn", "false")]));
-        assert_eq!(due(&next, &broker, Some(&wanted)), set(&[("fileReservedTime", "24"), ("traceOn", "false")]));
+        assert_eq!(due(&next, &broker, Some(&wanted)), set(&[("traceOn", "false")]));
+        let longer = live(V5, &file(&[("fileReservedTime", "96")]));
+        assert_eq!(due(&longer, &broker, Some(&wanted)), set(&[("fileReservedTime", "96")]));
     }
 
     #[test]

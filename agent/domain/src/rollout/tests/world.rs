@@ -48,6 +48,7 @@ pub struct World {
     pub by_controllers: bool,
     pub sync: bool,
     pub has_backlog: bool,
+    pub sole_topics: crate::rollout::SoleTopics,
 }
 
 impl World {
@@ -128,7 +129,18 @@ impl World {
         let by_controllers = mode == "controller";
         let sync = by_controllers || mode == "2m-2s-sync";
         let (restart, moved) = (Restart::Auto, Vec::new());
-        Self { order, agents, now: Timestamp(1), next_pid, restart, moved, by_controllers, sync, has_backlog: false }
+        Self {
+            sole_topics: Default::default(),
+            order,
+            agents,
+            now: Timestamp(1),
+            next_pid,
+            restart,
+            moved,
+            by_controllers,
+            sync,
+            has_backlog: false,
+        }
     }
 
     /// Elects another member than that host's as master, if the group elects its master and another member runs.
@@ -229,6 +241,7 @@ impl World {
             by_controllers: self.by_controllers,
             permission: Fact::Known(has.unwrap_or("6".to_owned())),
             has_backlog: self.has_backlog,
+            sole_topics: self.sole_topics.clone(),
         };
         let before = agent.record.take();
         let outcome = step(before.clone(), &facts, &agent.turns);

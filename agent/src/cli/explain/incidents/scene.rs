@@ -223,6 +223,7 @@ impl World<'_> {
                 partner: if hears { ends } else { unanswered(it.address) },
                 ha_connection: Fact::Known(if copies { HaConnection::Standing } else { HaConnection::Missing }),
                 ha_reconnects: 0,
+                minutes_left: None,
                 behind_for: None,
                 unauthorized: None,
             }

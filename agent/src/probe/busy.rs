@@ -1,0 +1,120 @@
+//! Follows the logs in which this host's masters note refused requests. It sends them no request while all is well.
+
+use super::{TIMEOUT, clients::Post};
+use crate::{
+    host::{clock, untrusted},
+    rocketmq::{
+        acl,
+        remoting::{Broker, Client, OnlineKey},
+    },
+};
+use rocketmq_agent_domain::{
+    desired::Instance,
+    health::busy::{Bottleneck, Episode, QUIET, has_overflowed, refusals},
+    vocabulary::{InstanceName, Role, Timestamp},
+};
+use std::{
+    collections::BTreeMap,
+    os::unix::fs::FileExt,
+    path::{Path, PathBuf},
+    time::Duration,
+};
+use tokio::task::spawn_blocking;
+
+const EVERY: Duration = Duration::from_secs(5);
+/// The most bytes that one look reads of a log.
+const MOST: u64 = 256 << 10;
+/// The default of `waitTimeMillsInSendQueue`, and a wait that is below any sensible value of it.
+const USUAL_LIMIT: Duration = Duration::from_millis(200);
+const HARMLESS: Duration = Duration::from_millis(20);
+
+/// Where each log ended at the last look.
+#[derive(Default)]
+struct Ends(BTreeMap<PathBuf, u64>);
+
+/// What the logs have gained between two looks.
+#[derive(Default)]
+struct Lines {
+    /// `None` without a traffic log, as on 4.x.
+    traffic: Option<String>,
+    watermark: String,
+    gc: String,
+    store: String,
+}
+
+#[derive(Default)]
+struct Watch {
+    ends: Ends,
+    /// The last look. A pause may be logged before the refusals that it causes.
+    before: Option<(Timestamp, Lines)>,
+    episode: Option<Episode>,
+}
+
+pub(super) async fn run(mut post: Post) {
+    let (client, mut watches) = (Client::new(TIMEOUT), BTreeMap::<InstanceName, Watch>::new());
+    while let Some((desired, report)) = post.after(EVERY).await {
+        // A slave gives every send the same answer.
+        let masters = report.instances.iter().filter(|it| it.role == Role::Master);
+        let masters = Vec::from_iter(masters.filter_map(|it| desired.instance(&it.instance)));
+        watches.retain(|name, _| masters.iter().any(|it| it.launch.instance == *name));
+        for it in masters {
+            let master = || {
+                acl::renew(&client, &desired);
+                Broker::new(&client, it.address.to_string(), TIMEOUT)
+            };
+            watches.entry(it.launch.instance.clone()).or_default().look(it, master).await;
+        }
+        let found = watches.iter().filter_map(|(name, it)| Some((name.clone(), it.episode?.warning(clock::in_words))));
+        post.clients.send_modify(|all| all.refusals = found.collect());
+    }
+}
+
+impl Watch {
+    async fn look(&mut self, instance: &Instance, master: impl FnOnce() -> Broker) -> Option<()> {
+        let (folder, mut ends) = (instance.launch.logs.first()?.parent()?.to_owned(), std::mem::take(&mut self.ends));
+        let is_5 = instance.version.is_5();
+        let lines;
+        (lines, self.ends) = spawn_blocking(move || (ends.lines(&folder, is_5), ends)).await.ok()?;
+        let last = clock::now();
+        self.episode.take_if(|it| last.since(it.last) >= QUIET);
+        let (first, before) = self.before.replace((last, lines))?;
+        let (_, lines) = self.before.as_ref()?;
+        let refusals = lines.traffic.as_deref().map(refusals);
+        let was_busy = |limit| refusals.map_or_else(|| has_overflowed(&lines.watermark, limit), |count| count > 0);
+        was_busy(HARMLESS).then_some(())?;
+        let limit = master()
+            .config()
+            .await
+            .ok()
+            .and_then(|it| it.get(OnlineKey::WaitTimeMillsInSendQueue.name())?.parse().ok());
+        let limit = Some(limit.map_or(USUAL_LIMIT, Duration::from_millis)).filter(|limit| was_busy(*limit))?;
+        let bottleneck = Bottleneck::of(&(before.gc + &lines.gc), &(before.store + &lines.store), limit);
+        self.episode = Some(Episode { first, last, refusals, bottleneck }.after(self.episode));
+        Some(())
+    }
+}
+
+impl Ends {
+    fn lines(&mut self, folder: &Path, is_5: bool) -> Lines {
+        // A broker takes the proxy's logback file if that comes first on its class path.
+        let names = ["broker_traffic.log", "proxy_traffic.log"].into_iter().filter(|_| is_5);
+        let traffic = names.filter_map(|it| self.gain(folder.join(it))).reduce(|one, other| one + &other);
+        let watermark = if traffic.is_none() { self.gain(folder.join("watermark.log")) } else { None };
+        // Java 8 numbers its files.
+        let names = (0..5).map(|number| format!("gc.log.{number}.current")).chain(["gc.log".to_owned()]);
+        let gc = names.filter_map(|it| self.gain(folder.with_file_name(it))).collect();
+        let store = self.gain(folder.join("store.log")).unwrap_or_default();
+        Lines { traffic, watermark: watermark.unwrap_or_default(), gc, store }
+    }
+
+    /// Returns nothing of what a file had at the first look; `None` if it cannot be read.
+    fn gain(&mut self, path: PathBuf) -> Option<String> {
+        let file = untrusted::file(&path).ok()?;
+        let end = file.metadata().ok()?.len();
+        let from = self.0.insert(path, end).map_or(end, |before| if before > end { 0 } else { before });
+        let mut bytes = vec![0; (end - from).min(MOST) as usize];
+        let at = end - bytes.len() as u64;
+        file.read_exact_at(&mut bytes, at).ok()?;
+        Some(String::from_utf8_lossy(&bytes).into_owned())
+    }
+}

@@ -1,0 +1,38 @@
+//! A running tests/java/Application.java.
+
+use crate::{
+    lab::Lab,
+    real::{LONG, made, root, until},
+};
+use std::{
+    fs,
+    process::{Child, Command, Stdio},
+};
+use tempfile::NamedTempFile;
+
+pub struct Application(Child, NamedTempFile);
+
+impl Application {
+    pub fn start(lab: &Lab, words: &str) -> Self {
+        let (mut java, log) = (Command::new("java"), NamedTempFile::new_in(&lab.dir).unwrap());
+        java.args(["-Xmx192m", "-XX:TieredStopAtLevel=1", &format!("-Duser.home={}", lab.dir.display()), "-cp"]);
+        java.arg(made(&format!("client-{}/lib", lab.version)).join("*"))
+            .arg(root().join("tests/java/Application.java"));
+        java.arg(lab.namesrv_list()).args(words.split(' ')).stdin(Stdio::piped()).stdout(log.reopen().unwrap());
+        let it = Self(java.spawn().unwrap(), log);
+        until(LONG, "the application has started", || !it.lines("started").is_empty());
+        it
+    }
+
+    /// Returns the rest of each line that begins so.
+    pub fn lines(&self, start: &str) -> Vec<String> {
+        fs::read_to_string(&self.1).unwrap().lines().filter_map(|it| Some(it.strip_prefix(start)?.to_owned())).collect()
+    }
+}
+
+impl Drop for Application {
+    fn drop(&mut self) {
+        let _ = self.0.kill();
+        let _ = self.0.wait();
+    }
+}
