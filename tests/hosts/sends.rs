@@ -18,15 +18,18 @@ use std::{
 const GROUP: &str = "broker-a";
 const TOPIC: &str = "Measured";
 const BY_HAND: &str = "10.77.0.1:9976";
+/// RocketMQ's own values of the keys that the agent tunes, or that `KEYS` tries.
+const DEFAULTS: &str = "flushDiskType=ASYNC_FLUSH\nflushCommitLogLeastPages=4\nhaTransferBatchSize=32768\n\
+                        writeWithoutMmap=false\nuseEpollNativeSelector=false\n";
 /// The number of senders, and the size of a body in bytes.
 const LOADS: [(u32, u32); 4] = [(1, 1 << 10), (64, 1 << 10), (1, 64 << 10), (64, 64 << 10)];
 /// The sum of the rates of the rounds that are not measured: about 250,000 sends to each group.
 const WARM_UP: f64 = 170_000.0;
 
-/// All rounds together write 11 GiB to each disk.
+/// All rounds together write 21 GiB to each disk. `KEYS` adds lines to `[broker.config]`.
 pub fn lab(readme: Lab) -> Lab {
-    readme.vms.iter().for_each(|vm| vm.disk.replace(20 << 30));
-    readme.with_optimised_brokers()
+    readme.vms.iter().for_each(|vm| vm.disk.replace(32 << 30));
+    readme.with_optimised_brokers().with_key(&crate::campaign::variable("KEYS").unwrap_or_default())
 }
 
 /// Starts a copy of an instance with the same JVM options, other ports, and its own folder on the same disk.
@@ -47,7 +50,7 @@ fn start_by_hand(vm: &Vm, instance: &str, file: &str, keys: &str) {
 
 fn start_group_by_hand(lab: &Lab) {
     start_by_hand(&lab.vms[0], "namesrv", "namesrv.conf", "listenPort=9976\n");
-    let keys = format!("listenPort=12911\nhaListenPort=12912\nnamesrvAddr={BY_HAND}\nflushDiskType=ASYNC_FLUSH\n");
+    let keys = format!("listenPort=12911\nhaListenPort=12912\nnamesrvAddr={BY_HAND}\n{DEFAULTS}");
     lab.vms.iter().for_each(|vm| start_by_hand(vm, GROUP, "broker.conf", &keys));
     let master = Broker::new(&lab.client, "10.77.0.1:12911", Duration::from_secs(8));
     poll(LONG, "the group that was started by hand acknowledges", || {
@@ -107,8 +110,8 @@ pub fn sends_beside_brokers_started_by_hand(lab: &mut Lab) {
     }
     let flush = |lab: &Lab| key_of(lab, "vm1", GROUP, "flushDiskType").unwrap();
     println!("  with its slave, the master has {}", flush(lab));
-    let rounds = number("ROUNDS", 5).min(5);
-    LOADS.iter().for_each(|load| meter.compare(lab, "in sync", *load, rounds, [">= 0.95", "<= 1.1"]));
+    let rounds = number("ROUNDS", 10).min(10);
+    LOADS.iter().for_each(|load| meter.compare(lab, "in sync", *load, rounds, [">= 1.0", "<= 1.1"]));
 
     lab.vms[1].ok(&["rocketmq-agent", "stop", GROUP, "--now"]);
     until(LONG, "the master acknowledges alone", || acknowledges(lab, "vm1", GROUP, "alone"));
