@@ -68,6 +68,15 @@ def latencies(cluster: lab.Cluster, pid: int) -> tuple[list[float], list[float]]
     return [it[signal.SIGCONT] for it in rounds], [it[signal.SIGSTOP] for it in rounds]
 
 
+def look(cluster: lab.Cluster) -> float:
+    """The seconds that `status --namesrv` takes."""
+    began = time.monotonic()
+    command = [str(lab.AGENT), "status", "--namesrv", "{}:{}".format(*cluster.namesrvs()[0])]
+    said = subprocess.run(command, capture_output=True, text=True, check=False)
+    assert "broker-a" in said.stdout, said
+    return time.monotonic() - began
+
+
 def main() -> None:
     with lab.Cluster("consumers", "single", 1, SETTINGS) as cluster:
         cluster.start()
@@ -93,6 +102,7 @@ def main() -> None:
         own, base = statistics.median(beside), statistics.median(alone)
         spread = f"stopped agent {base:.2f} ms ({min(alone):.2f} to {max(alone):.2f})"
         lab.row("p99 of a send, 4 senders", f"{own:.2f} ms", spread, f"{own / base:.2f}", "within the spread")
+        lab.row("status --namesrv", f"{look(cluster):.1f} s", "", "", "≤ 10 s")
 
 
 main()
