@@ -60,6 +60,8 @@ pub enum Command {
     Apply {
         confirm_within: Option<Duration>,
     },
+    /// Goes back to the file before the last change.
+    Rollback,
     Confirm,
     Convert(Mode),
     Stop,
@@ -195,6 +197,13 @@ impl World {
                 let text =
                     format!("{before}sendMessageThreadPoolNums = {}{}", 11 + document.generation() % 80, &rest[2..]);
                 let edit = Edit::File(text, *confirm_within);
+                let intents = precedence::intents_after(document, &edit);
+                amend(edit, intents)
+            }
+            Command::Rollback => {
+                let earlier =
+                    self.history.iter().rev().map(|it| it.document().text()).find(|it| *it != document.text())?;
+                let edit = Edit::File(earlier.to_owned(), None);
                 let intents = precedence::intents_after(document, &edit);
                 amend(edit, intents)
             }

@@ -16,6 +16,7 @@ mod liveness;
 mod probe;
 mod register;
 mod requests;
+mod rollbacks;
 mod schedule;
 mod second_faults;
 mod terminal;
@@ -147,6 +148,11 @@ fn second_faults_make_no_empty_or_second_master_and_leave_no_dead_end() {
         "clock set back in a turn",
     ];
     check((schedule::cluster, second_faults::play), 4, &expected);
+}
+
+#[test]
+fn a_rollback_at_any_moment_fails_no_send_and_ends_ready() {
+    check((rollbacks::cluster, rollbacks::play), 8, &["rollback during a turn"]);
 }
 
 /// Plays a story on one in `share` of the seeds.
