@@ -194,7 +194,7 @@ enum Command {
     Upgrade(upgrade::Upgrade),
     #[command(about = help!("Print the messages that a broker set aside, or send them again", "打印 broker 放到一边的消息，或重新发送它们"))]
     Messages(messages::Messages),
-    #[command(about = help!("Keep all agents from restarting and stopping instances until `resume`", "在 `resume` 之前，不让任何 agent 重启或停止实例"))]
+    #[command(about = help!("Hold all roll-outs until `resume`; the agents still fence, repair and supervise", "暂停所有滚动重启，直到 `resume`；agent 仍会禁写、修复和监管"))]
     Pause(orders::Pause),
     #[command(about = help!("Let the agents continue after `pause`", "在 `pause` 之后让 agent 继续"))]
     Resume(orders::Resume),

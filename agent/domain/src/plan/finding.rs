@@ -15,9 +15,9 @@ findings! {
         => "各主机还没有就集群文件达成一致，在此之前什么也不启动",
         "`rocketmq-agent config status` 会说明在等谁，或哪些行不同";
     PAUSED: "paused",
-        "{author} on {host} paused all restarts and stops ({message})",
+        "{author} on {host} paused all roll-outs ({message})",
         "`rocketmq-agent resume` continues them"
-        => "{author} 在 {host} 上暂停了一切（{message}）", "`rocketmq-agent resume` 让它继续";
+        => "{author} 在 {host} 上暂停了所有滚动重启（{message}）", "`rocketmq-agent resume` 让它继续";
     PORT_OF_AGENT: "port-of-agent",
         "{why}; the agent still supervises the instances of this host",
         "stop the process that uses the port, or set another port in agent.toml; the agent tries again every 5 s"

@@ -161,7 +161,7 @@ meanings! {
         "Two hosts may run the same member." => "两台主机可能运行同一个成员。",
         "Pin the groups with [[group]] hosts in cluster.toml." => "在 cluster.toml 中用 [[group]] hosts 固定各组。";
     "paused":
-        "An operator paused all restarts and stops." => "有人暂停了所有自动的重启和停止。",
+        "An operator paused all roll-outs." => "有人暂停了所有滚动重启。",
         "Changed files are rendered but not rolled out." => "修改过的文件会生成，但不会推行。",
         "Run `rocketmq-agent resume`." => "`rocketmq-agent resume`。";
     "permission":
