@@ -1,8 +1,8 @@
 // Official clients with their defaults. It runs from its source: java -cp 'lib/*' Application.java NAMESRVS ARGUMENTS
 //
 //   TOPIC                              sends 12 messages, and prints "sent TOPIC" for each SEND_OK
-//   GROUP:TOPIC,...:TAGS:NAME[:all]    starts a push consumer of that instanceName, which prints "got TOPIC ID". With
-//                                      the last word it broadcasts
+//   GROUP:TOPIC,...:TAGS:NAME[:all]    starts a push consumer of that instanceName, which prints "got TOPIC ID" and
+//                                      "body TEXT". With the last word it broadcasts
 //
 // It then prints "started", and ends when stdin closes.
 
@@ -55,6 +55,7 @@ public final class Application {
         }
         consumer.registerMessageListener((MessageListenerConcurrently) (messages, context) -> {
             messages.forEach(it -> System.out.println("got " + it.getTopic() + " " + it.getMsgId()));
+            messages.forEach(it -> System.out.println("body " + new String(it.getBody())));
             return ConsumeConcurrentlyStatus.CONSUME_SUCCESS;
         });
         consumer.start();

@@ -11,6 +11,7 @@ pub mod fences;
 mod lease;
 pub mod metadata;
 mod namesrvs;
+mod numbering;
 mod queues;
 mod registration;
 mod resend;

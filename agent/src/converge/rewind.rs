@@ -1,7 +1,7 @@
 //! Moves the consumers of a master back to the fork, after its log was shortened. Every round of the probe wakes it.
-//! Admission or a [`Review`] leaves the order; the rules are in `rocketmq_agent_domain::admission::rewind`.
+//! Admission, [`numbering`] or a [`Review`] leaves the order; the rules are in `rocketmq_agent_domain::admission::rewind`.
 
-use super::{Goal, Jvm, epochs::Review};
+use super::{Goal, Jvm, epochs::Review, numbering};
 use crate::{
     host::clock,
     rocketmq::remoting::{Broker, RemotingError},
@@ -55,6 +55,7 @@ struct Master<'m> {
 }
 
 pub(super) async fn run(mut jvm: Jvm) {
+    numbering::at_start(&mut jvm).await;
     let (mut last, mut review) = (None::<Run>, Review::default());
     while let Some(goal) = next_look(&mut jvm).await {
         let Some(instance) = goal.desired.instance(&jvm.name).filter(|it| it.launch.role != Role::Slave) else {

@@ -95,6 +95,11 @@ pub fn consumed(store: &Path, account: Option<Account>) -> Result<Offsets, FileE
     as_broker(store, account, || own().map_or_else(|| read(&format!("{CONSUMED}.bak")), Ok))
 }
 
+/// Returns the consumer offsets in a copy of that file.
+pub(super) fn consumed_in(copy: &Path, account: Option<Account>) -> Result<Offsets, FileError> {
+    as_broker(copy, account, || Ok(table::<Offsets>(copy)?.offset_table))
+}
+
 /// Moves a stopped broker's consumer offsets back to where their queues stood at a fork.
 ///
 /// # Errors

@@ -3,7 +3,7 @@
 //!
 //! If this fails, it is reported, and the master starts with its own offsets.
 
-use super::{branches, rewind};
+use super::{branches, delivered, rewind};
 use crate::{
     host::{
         accounts::Account,
@@ -18,7 +18,10 @@ use crate::{
 };
 use futures_util::future::join_all;
 use rocketmq_agent_domain::{
-    admission::offsets::{Ahead, Carried, Offsets, ahead, furthest},
+    admission::{
+        offsets::{Ahead, Carried, Offsets, ahead, furthest},
+        rewind::LONGEST_REPLAY,
+    },
     desired::launch::Launch,
     vocabulary::Cause,
 };
@@ -133,6 +136,10 @@ fn file(store: &Path) -> PathBuf {
     store.join("config/consumerOffset.json")
 }
 
+fn backup(store: &Path) -> PathBuf {
+    file(store).with_extension("json.before-carry")
+}
+
 /// Writes the newer offsets into the master's file. Returns what was taken over or left out, or None if there was
 /// nothing to do. After an error the file is unchanged.
 fn take_over(
@@ -157,7 +164,7 @@ fn take_over(
     let carried = Carried {
         at: clock::now(),
         slave,
-        backup: path.with_extension("json.before-carry"),
+        backup: backup(store),
         entries: offsets.keys().cloned().collect(),
         queues: offsets.values().map(BTreeMap::len).sum(),
         messages,
@@ -183,10 +190,24 @@ fn note(store: &Path) -> PathBuf {
 /// Returns a warning about offsets that were taken over at recent starts.
 pub fn warning(launch: &Launch, account: Option<Account>) -> Option<Cause> {
     launch.offsets_of.first()?;
-    let note = note(&launch.store.as_ref()?.root);
-    let text = unprivileged::run(account, || untrusted::read(&note, LONGEST_NOTE)).ok()?.ok()?;
-    let carried: Carried = serde_json::from_slice(&text).ok()?;
-    carried.warning(clock::now())
+    carried(&launch.store.as_ref()?.root, account)?.warning(clock::now())
+}
+
+fn carried(store: &Path, account: Option<Account>) -> Option<Carried> {
+    let text = unprivileged::run(account, || untrusted::read(&note(store), LONGEST_NOTE)).ok()?.ok()?;
+    serde_json::from_slice(&text).ok()
+}
+
+/// Returns the offsets that a starting master had before it took over its slave's.
+///
+/// # Errors
+/// The file cannot be read.
+pub fn own(store: &Path, account: Option<Account>) -> Result<Offsets, FileError> {
+    let is_recent = |it: Carried| !it.entries.is_empty() && clock::now().since(it.at) < LONGEST_REPLAY;
+    match carried(store, account).is_some_and(is_recent) {
+        true => delivered::consumed_in(&backup(store), account),
+        false => delivered::consumed(store, account),
+    }
 }
 
 /// Returns the end of a queue, below the store's folder of consume queues. It is 0 if nothing was ever stored in the

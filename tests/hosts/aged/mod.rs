@@ -106,6 +106,11 @@ pub fn suites() -> Vec<Suite<Lab>> {
             copies::a_long_copy_stops_no_master,
             copies::a_slave_that_was_stopped_past_the_retention_heals_by_itself,
         ),
+        suite!(
+            "old-queue",
+            readme("5.5.0"),
+            queues::a_consumer_that_read_the_slaves_old_queue_skips_nothing_on_the_master
+        ),
         suite!("late-agent", readme("5.5.0"), rewinds::an_agent_that_starts_late_replays_nothing_unasked),
     ]
 }

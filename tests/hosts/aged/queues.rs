@@ -6,7 +6,8 @@ use super::past::{
 use crate::{
     lab::{Lab, package},
     operations::ok,
-    real::{LONG, Sender, until},
+    real::{LONG, Sender, poll, until},
+    truth::application::Application,
     vm,
 };
 
@@ -30,6 +31,28 @@ pub fn a_switchover_keeps_the_messages_of_a_topic_that_was_made_again(lab: &mut 
     let new = make_again(lab, "Again", 30);
     switch_over(lab);
     delivers(lab, "Again", "AgainReader", &new);
+}
+
+/// The pause keeps the slave from its repair.
+pub fn a_consumer_that_read_the_slaves_old_queue_skips_nothing_on_the_master(lab: &mut Lab) {
+    ok(&lab.vms[0], "pause --message test");
+    lab.receive_all("Anew", "AnewReader", &make_again(lab, "Anew", 10));
+    let (unread, slave) = (send(lab, GROUP, "Anew", "unread", 140), lab.broker("vm2", GROUP));
+    let offset = || lab.wait(slave.consumer_offsets()).unwrap().get("Anew@AnewReader").map(|it| it[&0]);
+    until(LONG, "the slave has the group's offset", || offset() == Some(10));
+    ok(&lab.vms[0], &format!("stop {GROUP} --now"));
+    let reader = Application::start(lab, "AnewReader:Anew:*:reader");
+    until(LONG, "the group has read the slave's queue", || offset() == Some(150));
+    assert!(!reader.lines("body old-").is_empty());
+    ok(&lab.vms[0], &format!("start {GROUP}"));
+    poll(LONG, "the consumer has every message", || {
+        let got = reader.lines("body ");
+        let missing = unread.iter().filter(|it| !got.contains(it)).count();
+        if missing == 0 { Ok(()) } else { Err(format!("{missing} are missing")) }
+    });
+    ok(&lab.vms[0], "resume");
+    until_members_agree(lab, "Anew");
+    lab.until_ready();
 }
 
 pub fn a_quiet_queue_keeps_its_end_in_a_resync_and_two_switchovers(lab: &mut Lab) {

@@ -2,7 +2,7 @@
 //!
 //! `RELEASE=COMMIT` runs the claims on a released package, and `SEED=n` draws other topics.
 
-mod application;
+pub mod application;
 mod brokers;
 mod readers;
 mod topics;

@@ -136,6 +136,17 @@ pub fn differences(own: &Survey, master: &Survey) -> Vec<Difference> {
     all.collect::<BTreeSet<_>>().into_iter().filter_map(differs).collect()
 }
 
+/// Returns the topics in which a slave's offsets mean other messages than its master's. Only the queues' beginnings count,
+/// because either member may still be building their ends.
+pub fn renumbered(slave: &Survey, master: &Survey) -> BTreeSet<String> {
+    let head = |span: &Span| span.places.map(|(first, _)| first);
+    let is_renumbered = |it: &Difference| {
+        let has_other_head = it.own.places.is_some() && head(&it.own) != head(&it.master);
+        it.own != Span::default() && (has_other_head || it.own.offsets.start != it.master.offsets.start)
+    };
+    differences(slave, master).into_iter().filter(is_renumbered).map(|it| it.topic).collect()
+}
+
 /// What a master says of its topics.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Tables {
@@ -201,6 +212,17 @@ mod tests {
         assert_eq!(kind(&span(0..150, Some((0, 900))), &span(0..150, Some((400, 900)))), Some(Kind::Misnumbered));
         assert_eq!(kind(&span(0..19, Some((0, 900))), &span(0..20, Some((0, 900)))), Some(Kind::Misnumbered), "a gap");
         assert_eq!(kind(&span(0..19, Some((0, 800))), &span(0..20, Some((0, 900)))), Some(Kind::Behind));
+    }
+
+    #[test]
+    fn a_slave_numbers_otherwise_only_if_its_queue_begins_otherwise() {
+        let survey = |span| Survey::from([("T".to_owned(), [(0, span)].into())]);
+        let differs = |slave| !renumbered(&survey(slave), &survey(span(0..150, Some((400, 900))))).is_empty();
+        assert_eq!([span(0..150, Some((0, 900))), span(100..100, None)].map(differs), [true; 2]);
+        assert_eq!(
+            [span(0..9, Some((400, 500))), span(0..160, Some((400, 990))), span(0..0, None)].map(differs),
+            [false; 3]
+        );
     }
 
     #[test]

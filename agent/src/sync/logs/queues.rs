@@ -16,7 +16,7 @@ use crate::{
 };
 use bytes::{Buf, Bytes};
 use rocketmq_agent_domain::{
-    admission::queues::{Difference, ENTRY, Survey, Tables, are_plain, differences, doubt},
+    admission::queues::{Difference, ENTRY, Survey, Tables, are_plain, differences, doubt, renumbered},
     desired::Instance,
     vocabulary::{HostName, chain},
 };
@@ -115,6 +115,8 @@ pub struct QueueComparison {
 }
 
 impl RemoteLog {
+    pub const PAGE: usize = TOPICS;
+
     async fn query<T: DeserializeOwned>(&self, query: Query) -> Result<T, LinkError> {
         serde_json::from_slice(&self.post("/queues", json(&query)).await?).map_err(LinkError::Nonsense)
     }
@@ -163,6 +165,32 @@ impl RemoteLog {
             doubt(&mut found.differences, &found.tables, count);
         }
         Ok(Some(found))
+    }
+
+    /// Returns where the log there begins; `None` if its queues cannot be compared.
+    ///
+    /// # Errors
+    /// The host did not answer, or has an older agent.
+    pub async fn start_of_queues(&self) -> Result<Option<u64>, LinkError> {
+        let found: Option<(u64, serde::de::IgnoredAny)> = self.query(Query::Topics(0)).await?;
+        Ok(found.map(|(start, _)| start))
+    }
+
+    /// Returns which of at most [`Self::PAGE`] topics this slave numbers otherwise than a local master, from an offset in
+    /// both logs on.
+    ///
+    /// # Errors
+    /// The queues of one member cannot be read.
+    pub async fn renumbered(
+        &self,
+        own: &LocalLog,
+        store: &Path,
+        topics: &[String],
+        start: u64,
+    ) -> Result<BTreeSet<String>, PairError> {
+        let (root, topics, window) = (store.to_owned(), topics.to_vec(), start..u64::MAX);
+        let slave: Survey = self.query(Query::Survey(topics.clone(), window.clone())).await?;
+        Ok(renumbered(&slave, &own.with(move |_| queues::survey(&root, &topics, &window)).await?))
     }
 
     /// Returns the next entries of the master's queue from an offset on, and the offsets that they have.

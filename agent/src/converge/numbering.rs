@@ -1,0 +1,79 @@
+//! Orders a rewind when a master starts beside a slave whose queues are not repaired yet. Consumers that have read such a
+//! queue hold offsets of other messages, and would skip the master's.
+
+use super::Jvm;
+use crate::{
+    host::clock,
+    store::{commit_log::LocalLog, offsets, rewind},
+    sync::RemoteLog,
+};
+use rocketmq_agent_domain::{
+    admission::{
+        queues::are_plain,
+        rewind::{Rewind, queues},
+    },
+    desired::Instance,
+    rocketmq::topics::is_group_of_users,
+    vocabulary::Role,
+};
+use std::{collections::BTreeSet, path::Path, sync::Arc, time::Duration};
+use tokio::time::timeout;
+use tracing::{debug, warn};
+
+/// The time limit for an answer. It is shorter than a broker's start, so a silent host delays no other rewind.
+const TIMEOUT: Duration = Duration::from_secs(4);
+
+/// Compares once, while the JVM starts.
+pub(super) async fn at_start(jvm: &mut Jvm) {
+    if jvm.inputs.goal.borrow().desired.instance(&jvm.name).is_none_or(|it| it.launch.role != Role::Master) {
+        return;
+    }
+    let Some(goal) = jvm.round().await else { return };
+    let is_starting = jvm.facts().is_none_or(|facts| facts.config.known().is_none());
+    let master = goal.desired.instance(&jvm.name).filter(|_| is_starting);
+    if let Some(master) = master
+        && let Err(error) = order(jvm, master).await
+    {
+        warn!(instance = %jvm.name, "{}: its consumers' queues are not compared with the slave's: {error:#}", jvm.name);
+    }
+}
+
+async fn order(jvm: &Jvm, master: &Instance) -> anyhow::Result<()> {
+    let (name, account, at) = (&jvm.name, jvm.inputs.account, clock::now());
+    let book = jvm.inputs.book.as_ref().filter(|it| it.has_trust());
+    let broker = master.broker.as_ref().filter(|it| are_plain(&it.config) && !it.has_tables_in_rocksdb());
+    let (Some(book), Some(broker), Some(store)) = (book, broker, &master.launch.store) else { return Ok(()) };
+    let (log, mut ceilings) = (LocalLog::new(store.commit_log.clone(), account), offsets::own(&store.root, account)?);
+    let read: BTreeSet<_> = queues(&ceilings).filter(|it| is_group_of_users(it.1)).map(|it| it.0.to_owned()).collect();
+    let (read, mut topics) = (Vec::from_iter(read), BTreeSet::new());
+    for partner in broker.partners.iter().filter(|_| !read.is_empty()) {
+        let slave = RemoteLog::new(partner.host.clone(), Arc::clone(book), broker.group.clone());
+        if let Err(error) = compare(&slave, &log, &store.root, &read, &mut topics).await {
+            // Other parts of the agent report silent hosts.
+            debug!(instance = %name, "{name}: the queues on {} are unknown: {error:#}", partner.host);
+        }
+    }
+    if topics.is_empty() {
+        return Ok(());
+    }
+    warn!(instance = %name, "{name}: its slave has other queues of {topics:?}, so their consumers go back to its own offsets");
+    ceilings.retain(|entry, _| entry.split_once('@').is_some_and(|(topic, _)| topics.contains(topic)));
+    let end = log.extent().await?.end;
+    Ok(rewind::order(&master.launch, Rewind { ceilings, is_unfenced: true, ..Rewind::to(end, at) })?)
+}
+
+/// Adds the topics that differ to `found`, which keeps them after an error.
+async fn compare(
+    slave: &RemoteLog,
+    own: &LocalLog,
+    store: &Path,
+    topics: &[String],
+    found: &mut BTreeSet<String>,
+) -> anyhow::Result<()> {
+    let Some(start) = timeout(TIMEOUT, slave.start_of_queues()).await?? else { return Ok(()) };
+    let start = own.with(|files| Ok(files.min())).await?.map_or(start, |own| own.max(start));
+    for page in topics.chunks(RemoteLog::PAGE) {
+        found.extend(timeout(TIMEOUT, slave.renumbered(own, store, page, start)).await??);
+    }
+    Ok(())
+}
