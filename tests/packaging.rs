@@ -246,6 +246,14 @@ fn every_systemd_gets_all_the_keys_that_it_knows_and_no_other() {
     }
 }
 
+/// Otherwise dpkg stops an upgrade on every host that has edited one, and offers to overwrite it. New keys go into the
+/// examples or the manual.
+#[test]
+fn the_installed_samples_are_those_of_the_last_releases() {
+    let sums = ["conf/agent.toml", "conf/cluster.toml"].map(|path| crc32fast::hash(read(path).as_bytes()));
+    assert_eq!(sums, [0xe692_3033, 0xecca_cd23]);
+}
+
 #[test]
 fn stopping_the_packaged_agent_leaves_the_brokers_alone() {
     let settings = Settings::read(&root().join("conf/agent.toml")).unwrap();

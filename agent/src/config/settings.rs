@@ -29,7 +29,7 @@ use std::{
     path::{Path, PathBuf, absolute},
 };
 
-/// conf/agent.toml explains each key.
+/// conf/agent.toml or the manual explains each key.
 pub(super) const fn key(name: &'static str, kind: Kind) -> Key {
     Key { name, kind, default: "", doc: "" }
 }
@@ -341,14 +341,15 @@ mod tests {
     }
 
     #[test]
-    fn the_sample_shows_every_key() {
+    fn the_sample_or_the_manual_shows_every_key() {
+        let manual = include_str!(concat!(env!("CARGO_MANIFEST_DIR"), "/docs/operate/drain.md"));
         let sample = include_str!(concat!(env!("CARGO_MANIFEST_DIR"), "/conf/agent.toml"));
         for (path, key) in every_key(KEYS) {
             let shown = match key.kind {
                 Kind::Section(_) => sample.contains(&format!("[{path}]")),
                 _ => sample.lines().any(|line| line.trim_start_matches('#').starts_with(&format!("{} = ", key.name))),
             };
-            assert!(shown, "{path}");
+            assert!(shown || manual.contains(&format!("`{path} = ")), "{path}");
         }
     }
 
