@@ -7,8 +7,11 @@ use std::io;
 
 /// Takes each set of groups that is drained at the same time. Other checks speak of a cluster that does not answer.
 pub(super) async fn warn(topology: &Topology, placement: &Placement, drains: &[Vec<&str>]) -> io::Result<()> {
-    for groups in drains.iter().filter(|it| !it.is_empty()) {
-        let Ok(atlas) = Atlas::of_file(topology, placement).await else { break };
+    if drains.iter().all(Vec::is_empty) {
+        return Ok(());
+    }
+    let Ok(atlas) = Atlas::of_file(topology, placement).await else { return Ok(()) };
+    for groups in drains {
         if let Some(cause) = atlas.sole_topics(groups).await {
             say(text!("warning: {}", "警告：{}", in_words(&cause)))?;
         }

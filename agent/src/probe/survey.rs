@@ -248,7 +248,7 @@ impl Survey {
         }
         for it in queues.iter_mut().filter(|it| it.topic == *topic && it.lag() > 0) {
             it.has_offset = offset(it.queue).is_some();
-            it.is_hidden = it.queue >= config.read_queue_nums || !config.perm.is_readable();
+            it.is_hidden = it.queue >= config.queues().readable();
             if it.read_until.is_none() {
                 self.pause(1).await;
                 it.start = broker.min_offset(topic, it.queue).await?;
