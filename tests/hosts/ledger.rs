@@ -76,7 +76,7 @@ impl Ledger {
                 self.deliveries += 1;
                 self.to_retry.remove(body);
             }
-            "SORTED" => {}
+            "SORTED" | "DROPPED" => {}
             "DONE" => self.answer = Some(Ok(())),
             "UNDONE" => self.answer = Some(Err(rest.to_owned())),
             _ => panic!("the clients wrote {line:?}"),

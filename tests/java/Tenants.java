@@ -15,6 +15,7 @@
 import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.Random;
+import java.util.Set;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import org.apache.rocketmq.client.consumer.DefaultMQPullConsumer;
@@ -38,7 +39,17 @@ final class Tenants {
     private final DefaultMQProducer producer;
     private final Consumer<String> log;
     private final Function<String, SendCallback> outcomes;
-    private final DefaultMQAdminExt admin = new DefaultMQAdminExt(Client.administrator());
+    private final DefaultMQAdminExt admin = new DefaultMQAdminExt(Client.administrator()) {
+        /** The mqadmin of 4.9.4 asks the slaves too, and gives up when one refuses. */
+        @Override
+        public void deleteTopicInBroker(Set<String> brokers, String topic) {
+            try {
+                super.deleteTopicInBroker(CommandUtil.fetchMasterAddrByClusterName(this, CLUSTER), topic);
+            } catch (Exception failed) {
+                throw new IllegalStateException(failed);
+            }
+        }
+    };
     private final Random random = new Random(1);
     private int number, deletions, lateQueues = 1;
 

@@ -28,7 +28,7 @@
 //   long-timers            adds the kind long, a timer of 120 s
 //   beat                   rolls back two transactions a second, also in a pause: an idle master of 5.5.0 would spin
 //   tenants A,B            runs these commands of Tenants.java, after all earlier ones
-//   meanwhile A,B          does the same without waiting for them. A failure drops the rest
+//   meanwhile A,B          does the same without waiting for them. A failure drops the rest, and is logged as DROPPED
 //   rest SECONDS           stops the consumer, and starts it after that time, without waiting for it
 
 import java.io.PrintStream;
@@ -156,7 +156,12 @@ public final class Workload {
         }
         return office.submit(() -> {
             for (String command : commands.split(",")) {
-                tenants.obey(command);
+                try {
+                    tenants.obey(command);
+                } catch (Exception failed) {
+                    note("DROPPED " + command + " " + reason(failed));
+                    throw failed;
+                }
             }
             return null;
         });

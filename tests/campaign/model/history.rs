@@ -176,7 +176,7 @@ impl<'h> History<'h> {
             "RIGHTS" => self.flaws.push((at, Rule::RightsHold, rest)),
             "SORTED" => self.sorted.entry(more).or_default().push((at, first)),
             "POPPED" => drop(self.popped.insert(rest)),
-            "DONE" | "UNDONE" => {}
+            "DONE" | "UNDONE" | "DROPPED" => {}
             "STATUS" => self.verdicts.entry(first).or_default().push((at, more)),
             "MEMBER" => {
                 let (ip, group, timeline) = (fields.next()?, fields.next()?, fields.next()?.parse().ok());

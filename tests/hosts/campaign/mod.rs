@@ -136,6 +136,7 @@ impl Campaign {
         fs::write(folder.join("schedule"), format!("# SEED={}\n{done}", self.seed)).unwrap();
         fs::write(folder.join("history"), &text).unwrap();
         keep_logs(&lab, folder);
+        text.lines().filter_map(|it| it.split_once(" DROPPED ")).for_each(|it| println!("  without effect: {}", it.1));
         let history = History::parse(&text).unwrap();
         let judgement = model::judge(&history, self.cluster.promise());
         let title = format!("{}, seed {}", self.cluster.name().replace('`', ""), self.seed);

@@ -23,12 +23,26 @@ pub fn differences(lab: &Lab, group: &str) -> Vec<String> {
     found
 }
 
+/// Returns the offset of the first message that a consumer gets. 4.x keeps the old start of a queue that has expired whole.
+async fn first(member: &Broker, topic: &str, queue: u32, end: i64) -> Result<i64, RemotingError> {
+    let mut at = member.min_offset(topic, queue).await?.max(0);
+    while at < end {
+        let pulled = member.pull(TOOLS_CONSUMER_GROUP, topic, queue, at, 1).await?;
+        match pulled.messages.is_empty() {
+            true if pulled.next_offset > at => at = pulled.next_offset,
+            true => break,
+            false => return Ok((pulled.next_offset - 1).max(at)),
+        }
+    }
+    Ok(at)
+}
+
 async fn difference([master, slave]: [&Broker; 2], topic: &str, queue: u32) -> Result<Option<String>, RemotingError> {
     let (end, own) = (master.max_offset(topic, queue).await?, slave.max_offset(topic, queue).await?);
     if own != end {
         return Ok(Some(format!("it ends at {own}, and on the master at {end}")));
     }
-    let mut at = master.min_offset(topic, queue).await?.max(slave.min_offset(topic, queue).await?).max(0);
+    let mut at = first(master, topic, queue, end).await?.max(first(slave, topic, queue, end).await?);
     while at < end {
         let read = async |member: &Broker| member.pull(TOOLS_CONSUMER_GROUP, topic, queue, at, 32).await;
         let (one, other) = (read(master).await?.messages, read(slave).await?.messages);
