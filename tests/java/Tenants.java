@@ -51,7 +51,8 @@ final class Tenants {
         }
     };
     private final Random random = new Random(1);
-    private int number, deletions, lateQueues = 1;
+    private int number, deletions, masters, lateQueues = 1;
+    private boolean lacksAgain;
 
     Tenants(DefaultMQProducer producer, Consumer<String> log, Function<String, SendCallback> outcomes) throws Exception {
         this.producer = producer;
@@ -64,8 +65,9 @@ final class Tenants {
 
     void obey(String command) throws Exception {
         String[] words = command.split(" ");
+        restore();
         switch (words[0]) {
-            case "open": create(1, AGAIN, IDLE, LATE); break;
+            case "open": masters = create(1, AGAIN, IDLE, LATE); break;
             case "send": send(words[1]); break;
             case "read": read(words[1]); break;
             case "recreate": recreate(); break;
@@ -83,12 +85,15 @@ final class Tenants {
         return topic + "Reader" + (keepsOffsets && topic.equals(AGAIN) ? deletions : 0);
     }
 
-    private void create(int queues, String... topics) throws Exception {
-        for (String master : CommandUtil.fetchMasterAddrByClusterName(admin, CLUSTER)) {
+    /** Returns the number of masters that have them now. */
+    private int create(int queues, String... topics) throws Exception {
+        var listed = CommandUtil.fetchMasterAddrByClusterName(admin, CLUSTER);
+        for (String master : listed) {
             for (String topic : topics) {
                 admin.createAndUpdateTopicConfig(master, new TopicConfig(topic, queues, queues, 6));
             }
         }
+        return listed.size();
     }
 
     private void recreate() throws Exception {
@@ -97,8 +102,14 @@ final class Tenants {
             DeleteTopicSubCommand.deleteTopic(admin, CLUSTER, AGAIN);
         } finally {
             log.accept("DELETED again");
-            create(1, AGAIN);
+            lacksAgain = true;
+            restore();
         }
+    }
+
+    /** An administrator whose command has not reached every master types it again. */
+    private void restore() throws Exception {
+        lacksAgain = lacksAgain && create(1, AGAIN) < masters;
     }
 
     private void regroup() throws Exception {
