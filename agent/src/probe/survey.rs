@@ -7,14 +7,14 @@ use crate::{
     rocketmq::{
         readers::ask_members,
         remoting::{Broker, Client, RemotingError, TOOLS_CONSUMER_GROUP, TopicConfig},
-        unread::queue_count,
+        spans::{Doubt, USUAL_QUEUES, queue_count, span, start},
     },
 };
 use futures_util::future::join_all;
 use rocketmq_agent_domain::{
     admission::offsets::Offsets,
     health::{
-        consumers::{Backlog, DEAD_LETTERS, Progress, Reading, Stillness},
+        consumers::{Backlog, DEAD_LETTERS, Progress, Reading, Stillness, unread},
         readers::{Reader, Readers},
     },
     topology::{Declared, Thresholds},
@@ -134,11 +134,9 @@ impl Survey {
             });
             // A group that reads its own dead letters has a backlog of them already.
             if source.topics.contains_key(&dead) && !topics.contains(&dead) {
-                self.pause(2).await;
-                let count =
-                    broker.max_offset(&dead, 0).await?.saturating_sub(broker.min_offset(&dead, 0).await?.max(0));
-                let backlog = |lag| Backlog::new(group, &dead, lag, &thresholds);
-                all.extend(u64::try_from(count).ok().filter(|count| *count > 0).map(backlog));
+                self.pause(3).await;
+                let count = unread(&span(broker, &dead, 0, Doubt::Include).await?, 0);
+                all.extend((count > 0).then(|| Backlog::new(group, &dead, count, &thresholds)));
             }
         }
         Ok(all)
@@ -187,7 +185,7 @@ impl Survey {
         }
         let readers = &reading.readers;
         for topic in topics.iter().chain(readers.subscribed()).collect::<BTreeSet<_>>() {
-            if let Some(config) = source.topics.get(topic).filter(|_| readers.broadcasts || readers.waits_for(topic)) {
+            if let Some(config) = source.topics.get(topic).filter(|_| readers.waits_for(topic)) {
                 self.complete(source, group, config, &mut reading.queues).await?;
             }
         }
@@ -250,8 +248,8 @@ impl Survey {
             it.has_offset = offset(it.queue).is_some();
             it.is_hidden = it.queue >= config.queues().readable();
             if it.read_until.is_none() {
-                self.pause(1).await;
-                it.start = broker.min_offset(topic, it.queue).await?;
+                self.pause(2).await;
+                it.start = start(broker, topic, it.queue, it.end, Doubt::Include).await?;
             }
         }
         Ok(())
@@ -262,7 +260,7 @@ impl Survey {
         if let Some((_, extent)) = self.extents.get(&topic.topic_name).filter(|it| it.0 == configured) {
             return Ok(*extent);
         }
-        self.pause(1).await;
+        self.pause(USUAL_QUEUES.saturating_sub(configured).max(1)).await;
         let extent = queue_count(broker, topic).await?;
         self.extents.insert(topic.topic_name.clone(), (configured, extent));
         Ok(extent)

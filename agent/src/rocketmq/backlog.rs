@@ -1,7 +1,11 @@
 //! Counts the messages that wait in RocketMQ's own topics. The broker or a consumer writes each of them again later, and no
 //! fence stops that.
 
-use super::remoting::{Broker, RemotingError, RuntimeInfo, TOOLS_CONSUMER_GROUP};
+use super::{
+    remoting::{Broker, RemotingError, RuntimeInfo, TOOLS_CONSUMER_GROUP},
+    spans::{Doubt, span},
+};
+use rocketmq_agent_domain::health::consumers::unread;
 use std::collections::BTreeMap;
 
 /// The topic of delayed messages, with one queue per level (`ScheduleMessageService`, 4.5-5.5.0).
@@ -56,8 +60,7 @@ pub fn timers(runtime: &RuntimeInfo) -> u64 {
 
 /// Returns the messages of a queue behind an offset. A queue has no offset until its first message was handled.
 async fn left(broker: &Broker, topic: &str, queue: u32, offset: Option<i64>) -> Result<u64, RemotingError> {
-    let from = broker.min_offset(topic, queue).await?.max(offset.unwrap_or_default());
-    Ok(u64::try_from(broker.max_offset(topic, queue).await?.saturating_sub(from)).unwrap_or_default())
+    Ok(unread(&span(broker, topic, queue, Doubt::Include).await?, offset.unwrap_or_default()))
 }
 
 /// Returns the entries of a revive queue from its first open checkpoint on. The broker commits the offset of the last

@@ -3,9 +3,10 @@
 use super::{
     acl,
     backlog::{self, DELAYED, LEVELS, RETRY, REVIVE, TIMER},
-    readers::awaited,
+    readers::{awaited, positions},
     remoting::{Broker, RemotingError},
-    unread::{self, TIMEOUT, counted, queues_of, spans, sure_spans},
+    spans::{Doubt, ends, queues_of, spans},
+    unread::{self, TIMEOUT, counted},
     users::Users,
 };
 use crate::host::clock;
@@ -73,7 +74,8 @@ impl Succession<'_> {
         let heir = self.member(&self.next.1)?;
         let offsets = heir.consumer_offsets().await?;
         let all = queues(&offsets).map(|(topic, _, queue, _)| (topic.to_owned(), queue)).collect();
-        let gone = sure_spans(&heir, all).await?.into_iter().map(|(queue, span)| (queue, 0..span.start)).collect();
+        let gone =
+            spans(&heir, all, Doubt::Exclude).await?.into_iter().map(|(queue, span)| (queue, 0..span.start)).collect();
         Ok(in_words(backlogs(&gone, &offsets)))
     }
 
@@ -117,11 +119,12 @@ impl Succession<'_> {
     pub async fn misnumbered(self) -> anyhow::Result<Option<Text>> {
         let (master, heir) = self.members().await?;
         let all = queues_of(&master, &master.consumer_offsets().await?).await?;
-        let before = spans(&master, all.clone()).await?;
+        let before = ends(&master, all.clone()).await?;
         tokio::time::sleep(DISPATCH).await;
         let mut topics = std::collections::BTreeMap::new();
-        for (((topic, queue), own), before) in spans(&heir, all).await?.into_iter().zip(before.into_values()) {
-            if own.end < before.end || own.end > before.end && own.end > master.max_offset(&topic, queue).await? {
+        let of_heir = ends(&heir, all.clone()).await?;
+        for (((topic, queue), own), before) in all.into_iter().zip(of_heir).zip(before) {
+            if own < before || own > before && own > master.max_offset(&topic, queue).await? {
                 *topics.entry(topic).or_default() += 1;
             }
         }
@@ -144,15 +147,16 @@ pub async fn missing(
     {
         return Ok(None);
     }
-    let (mut offsets, delays) = (master.consumer_offsets().await?, master.delay_offsets().await?);
+    let (mut offsets, delays) = (positions(master, group).await?, master.delay_offsets().await?);
     let delivered = |level: u32| (level - 1, delays["offsetTable"][level.to_string()].as_i64().unwrap_or_default());
     offsets.insert(format!("{DELAYED}@delays"), (1..=LEVELS).map(delivered).collect());
     if may_lack_timers(master, heir).await? {
         offsets.insert(format!("{TIMER}@timers"), [(0, 0)].into());
     }
-    let mut all = spans(master, queues_of(master, &offsets).await?).await?;
+    let mut all = spans(master, queues_of(master, &offsets).await?, Doubt::Include).await?;
     all.retain(|(topic, _), span| !span.is_empty() && !topic.starts_with(REVIVE));
-    let mut found = backlogs(&before_heir(&all, &sure_spans(heir, all.keys().cloned().collect()).await?), &offsets);
+    let of_heir = spans(heir, all.keys().cloned().collect(), Doubt::Exclude).await?;
+    let mut found = backlogs(&before_heir(&all, &of_heir), &offsets);
     found.retain(|it| {
         it.group.is_some() || it.topic.starts_with(RETRY) || is_of_users(&it.topic, cluster, [group].into_iter())
     });

@@ -11,6 +11,7 @@ pub mod masters;
 pub mod readers;
 pub mod remoting;
 pub mod routes;
+pub mod spans;
 pub mod tables;
 pub mod tls;
 pub mod unread;

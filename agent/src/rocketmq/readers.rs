@@ -1,14 +1,27 @@
-//! Asks the members of a consumer group what they subscribe to. Their broker knows only what the last one has said.
+//! Asks the members of a consumer group what their broker does not know: each one's subscription, and how far it
+//! has read if the group broadcasts.
 
-use super::remoting::Broker;
+use super::{
+    remoting::{Broker, RemotingError},
+    spans::AT_ONCE,
+};
 use crate::host::clock;
-use rocketmq_agent_domain::{admission::unread::Backlog, health::readers::Readers};
-use std::time::Duration;
+use futures_util::{StreamExt, TryStreamExt, stream};
+use rocketmq_agent_domain::{
+    admission::{
+        offsets::Offsets,
+        unread::{Backlog, Position, set_broadcast},
+    },
+    health::readers::Readers,
+};
+use std::{collections::BTreeMap, time::Duration};
 use tokio::{sync::Mutex, time::timeout};
 
 /// The most members that are asked.
 const ASKED: usize = 32;
 const PATIENCE: Duration = Duration::from_secs(2);
+/// Two questions through two brokers could take all threads of one client.
+static TURN: Mutex<()> = Mutex::const_new(());
 
 /// Adds each member's own subscription. A silent client holds a thread of the broker for 10 s, so the first one ends this.
 pub async fn ask_members(broker: &Broker, group: &str, readers: &mut Readers) {
@@ -16,8 +29,6 @@ pub async fn ask_members(broker: &Broker, group: &str, readers: &mut Readers) {
     if !readers.share_queues() || readers.twins().is_some() {
         return;
     }
-    // Two questions through two brokers could take all threads of one client.
-    static TURN: Mutex<()> = Mutex::const_new(());
     let _turn = TURN.lock().await;
     for member in readers.members.iter_mut().take(ASKED) {
         let Ok(answer) = timeout(PATIENCE, broker.subscription(group, &member.id)).await else { return };
@@ -25,7 +36,35 @@ pub async fn ask_members(broker: &Broker, group: &str, readers: &mut Readers) {
     }
 }
 
-/// Leaves out the backlogs of groups that broadcast or have left the topic. A group that cannot be asked waits, and so
+/// Returns the offsets of all groups on a master of that name, also of those whose connected members keep their own.
+///
+/// # Errors
+/// The broker does not answer.
+pub async fn positions(broker: &Broker, name: &str) -> Result<Offsets, RemotingError> {
+    let mut offsets = broker.consumer_offsets().await?;
+    let ask = |group: String| async move { broker.readers(&group).await.map(|readers| (group, readers)) };
+    let mut all = stream::iter(broker.subscription_groups().await?.into_keys()).map(ask).buffer_unordered(AT_ONCE);
+    let mut broadcasts = Vec::new();
+    while let Some(found) = all.try_next().await? {
+        broadcasts.extend(found.1.broadcasts.then_some(found));
+    }
+    for (group, readers) in broadcasts {
+        set_broadcast(&mut offsets, &group, &readers.topics, of_members(broker, name, &group, &readers).await);
+    }
+    Ok(offsets)
+}
+
+/// Returns `None` unless every member has answered.
+async fn of_members(broker: &Broker, name: &str, group: &str, readers: &Readers) -> Option<Vec<Position>> {
+    let (_turn, mut all) = (TURN.lock().await, BTreeMap::new());
+    for member in &readers.members {
+        all.insert(&member.id, timeout(PATIENCE, broker.position(group, &member.id, name)).await.ok()?.ok()?);
+    }
+    let is_whole = all.len() == readers.members.len() && all.values().all(|it| !it.is_empty());
+    is_whole.then(|| all.into_values().collect())
+}
+
+/// Leaves out the backlogs of groups that have left the topic. A group that cannot be asked waits, and so
 /// does one that has just started: it may still subscribe.
 pub async fn awaited(broker: &Broker, mut backlogs: Vec<Backlog>) -> Vec<Backlog> {
     backlogs.sort_by(|one, other| one.group.cmp(&other.group));

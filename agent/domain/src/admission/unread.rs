@@ -5,7 +5,10 @@
 
 use super::offsets::Offsets;
 use crate::health::consumers::unread;
-use std::{collections::BTreeMap, ops::Range};
+use std::{
+    collections::{BTreeMap, BTreeSet},
+    ops::Range,
+};
 
 /// Topic and queueId → the queue offsets of some messages.
 pub type Spans = BTreeMap<(String, u32), Range<i64>>;
@@ -40,6 +43,21 @@ pub fn backlogs(spans: &Spans, offsets: &Offsets) -> Vec<Backlog> {
         .collect()
 }
 
+/// Topic and queueId → the next message that one consumer reads.
+pub type Position = BTreeMap<(String, u32), i64>;
+
+/// Replaces a broadcasting group's offsets by those of its slowest member in each queue. Without the `members`, it needs
+/// all messages of its topics.
+pub fn set_broadcast(offsets: &mut Offsets, group: &str, topics: &BTreeSet<String>, members: Option<Vec<Position>>) {
+    let suffix = format!("@{group}");
+    offsets.retain(|entry, _| members.is_none() || !entry.ends_with(&suffix));
+    offsets.extend(topics.iter().map(|topic| (format!("{topic}{suffix}"), BTreeMap::new())));
+    for ((topic, queue), offset) in members.into_iter().flatten().flatten() {
+        let slowest = offsets.entry(topic + &suffix).or_default().entry(queue).or_insert(offset);
+        *slowest = offset.min(*slowest);
+    }
+}
+
 /// Returns the part of each queue that lies before an heir's first message. A queue that the heir lacks ends at 0.
 pub fn before_heir(master: &Spans, heir: &Spans) -> Spans {
     let first = |queue| heir.get(queue).filter(|it| it.end > 0).map_or(i64::MAX, |it| it.start);
@@ -57,6 +75,17 @@ mod tests {
     fn unread(spans: &Spans, offset: i64) -> u64 {
         let offsets = [("T@g".to_owned(), [(0, offset)].into()), ("TT@h".to_owned(), [(0, 0)].into())].into();
         backlogs(spans, &offsets).iter().map(|it| it.messages).sum()
+    }
+
+    #[test]
+    fn a_broadcasting_group_needs_what_its_slowest_member_needs_or_else_everything() {
+        let at = |offset| Position::from([(("T".to_owned(), 0), offset)]);
+        let left = |members| {
+            let mut offsets = Offsets::from([("T@G".to_owned(), [(0, 50)].into())]);
+            set_broadcast(&mut offsets, "G", &["T".to_owned()].into(), members);
+            backlogs(&spans(&[(0, 80)]), &offsets).iter().map(|it| it.messages).sum::<u64>()
+        };
+        assert_eq!([Some(vec![at(10), at(80)]), Some(vec![at(80)]), None].map(left), [70, 0, 80]);
     }
 
     #[test]

@@ -315,24 +315,23 @@ impl Stillness {
         let consumers = reading.connections.filter(|count| *count > 0 || !reads);
         let is_present = reads || consumers.is_some_and(|count| count > 0);
         let readers = &reading.readers;
-        let backlogs =
-            reading.queues.iter().filter(|it| readers.broadcasts || readers.waits_for(&it.topic)).map(|it| {
-                if readers.broadcasts {
-                    return Backlog { consumers, broadcasts: true, ..Backlog::new(group, &it.topic, 0, thresholds) };
-                }
-                let same = before.get(&key(it)).filter(|(offset, was, _)| (*offset, *was) == (it.offset, is_present));
-                let since = (it.lag() > 0 && (is_present || consumers.is_some())).then(|| same.map_or(now, |it| it.2));
-                self.0.extend(since.map(|since| (key(it), (it.offset, is_present, since))));
-                let after = |limit: Duration| since.filter(|since| now.since(*since) >= limit);
-                Backlog {
-                    consumers,
-                    has_expired: it.has_offset && it.offset < it.start,
-                    unreadable: if it.is_hidden { it.lag() } else { 0 },
-                    stuck_since: after(thresholds.stuck_after).filter(|_| is_present),
-                    absent_since: thresholds.absent_after.and_then(after).filter(|_| !is_present),
-                    ..Backlog::new(group, &it.topic, it.lag(), thresholds)
-                }
-            });
+        let backlogs = reading.queues.iter().filter(|it| readers.waits_for(&it.topic)).map(|it| {
+            if readers.broadcasts {
+                return Backlog { consumers, broadcasts: true, ..Backlog::new(group, &it.topic, 0, thresholds) };
+            }
+            let same = before.get(&key(it)).filter(|(offset, was, _)| (*offset, *was) == (it.offset, is_present));
+            let since = (it.lag() > 0 && (is_present || consumers.is_some())).then(|| same.map_or(now, |it| it.2));
+            self.0.extend(since.map(|since| (key(it), (it.offset, is_present, since))));
+            let after = |limit: Duration| since.filter(|since| now.since(*since) >= limit);
+            Backlog {
+                consumers,
+                has_expired: it.has_offset && it.offset < it.start,
+                unreadable: if it.is_hidden { it.lag() } else { 0 },
+                stuck_since: after(thresholds.stuck_after).filter(|_| is_present),
+                absent_since: thresholds.absent_after.and_then(after).filter(|_| !is_present),
+                ..Backlog::new(group, &it.topic, it.lag(), thresholds)
+            }
+        });
         let mut backlogs = merged(backlogs);
         backlogs.retain(|it| it.lag > 0 || it.has_expired || it.kind() == Kind::Messages);
         for it in backlogs.iter_mut().filter(|it| it.kind() == Kind::Messages) {

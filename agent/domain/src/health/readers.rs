@@ -54,11 +54,11 @@ impl Readers {
         self.members.iter().flat_map(|it| it.subscription.iter().flat_map(BTreeMap::keys)).chain(&self.topics)
     }
 
-    /// Returns whether the group's offsets in a topic mean anything. They do unless its members show otherwise.
+    /// Returns whether the group may still want a topic. It does unless its members show otherwise.
     pub fn waits_for(&self, topic: &str) -> bool {
         let is_known = self.members.len() == 1 || self.members.iter().all(|it| it.subscription.is_some());
         let has_left = is_known && !self.topics.is_empty() && self.subscribed().all(|it| it != topic);
-        !self.broadcasts && (self.pulls || topic.starts_with('%') || !has_left)
+        self.broadcasts || self.pulls || topic.starts_with('%') || !has_left
     }
 
     /// Names one member for each way in which they subscribe to a topic; `None` if they agree.
@@ -130,6 +130,6 @@ mod tests {
         assert_eq!(["T", "U", "%RETRY%G_T", "Old"].map(|topic| it.waits_for(topic)), [true, true, true, false]);
         it.members[1].subscription = None;
         assert!(it.waits_for("Old") && Readers::default().waits_for("Old"));
-        assert!(!Readers { broadcasts: true, ..it }.waits_for("T"));
+        assert!(Readers { broadcasts: true, ..it }.waits_for("T"));
     }
 }

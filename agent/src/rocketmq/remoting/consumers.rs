@@ -2,6 +2,7 @@
 
 use super::{Broker, Malformation, RemotingError, Request, RequestCode, ResponseCode};
 use rocketmq_agent_domain::{
+    admission::unread::Position,
     health::{
         consumers::{Progress, Reading},
         readers::{Reader, Readers, Subscription},
@@ -14,13 +15,15 @@ use serde::{
 };
 use std::collections::BTreeMap;
 
-const TABLE: &[u8] = b"\"offsetTable\"";
+const TABLE: &str = "offsetTable";
 /// The messages a second that the group has got in the last minute.
 const RATE: &[u8] = b"\"consumeTps\":";
 
 #[derive(Deserialize)]
 #[serde(rename_all = "camelCase")]
 struct Queue {
+    #[serde(default)]
+    broker_name: String,
     topic: String,
     queue_id: u32,
 }
@@ -113,12 +116,36 @@ impl Broker {
     /// # Errors
     /// See [`Broker::consumers`]. Not every client answers.
     pub async fn subscription(&self, group: &str, client: &str) -> Result<Subscription, RemotingError> {
+        let read = |body: &[u8]| value(&mut after(body, b"\"subscriptionSet\":").unwrap_or_default());
+        let all: Vec<Entry> = self.ask_client(group, client, read).await?;
+        Ok(all.into_iter().map(|it| (it.topic, it.sub_string.unwrap_or_default())).collect())
+    }
+
+    /// Has the broker ask one client how far it has consumed the queues of a broker group (code 307).
+    ///
+    /// # Errors
+    /// See [`Broker::subscription`].
+    pub async fn position(&self, group: &str, client: &str, broker_name: &str) -> Result<Position, RemotingError> {
+        #[derive(Deserialize)]
+        #[serde(rename_all = "camelCase")]
+        struct Info {
+            commit_offset: i64,
+        }
+        let all = self.ask_client(group, client, |body| table::<Info>(body, "mqTable")).await?;
+        let own = all.into_iter().filter(|(queue, _)| queue.broker_name == broker_name);
+        Ok(own.map(|(queue, it)| ((queue.topic, queue.queue_id), it.commit_offset)).collect())
+    }
+
+    async fn ask_client<T>(
+        &self,
+        group: &str,
+        client: &str,
+        read: fn(&[u8]) -> serde_json::Result<T>,
+    ) -> Result<T, RemotingError> {
         let code = RequestCode::GetConsumerRunningInfo;
         let request = Request::new(code).field("consumerGroup", group).field("clientId", client);
         let answer = self.endpoint.call(request.field("jstackEnable", false)).await?;
-        let all: Vec<Entry> = value(&mut after(&answer.body, b"\"subscriptionSet\":").unwrap_or_default())
-            .map_err(|error| self.endpoint.malformed(code, Malformation::Json(error)))?;
-        Ok(all.into_iter().map(|it| (it.topic, it.sub_string.unwrap_or_default())).collect())
+        read(&answer.body).map_err(|error| self.endpoint.malformed(code, Malformation::Json(error)))
     }
 
     /// Returns when a topic's newest message was stored (code 202); `None` if it has none.
@@ -140,7 +167,7 @@ impl Broker {
     async fn topic_stats(&self, topic: &str) -> Result<Vec<(Queue, End)>, RemotingError> {
         let code = RequestCode::GetTopicStatsInfo;
         let answer = self.endpoint.call(Request::new(code).field("topic", topic)).await?;
-        table(&answer.body).map_err(|error| self.endpoint.malformed(code, Malformation::Json(error)))
+        table(&answer.body, TABLE).map_err(|error| self.endpoint.malformed(code, Malformation::Json(error)))
     }
 
     /// Returns the producer groups with the addresses of their connections (code 328, from 4.9.4 on).
@@ -175,16 +202,16 @@ fn time(millis: i64) -> Option<Timestamp> {
 
 /// Reads `ConsumeStats`.
 fn progress(body: &[u8]) -> serde_json::Result<Vec<Progress>> {
-    let of_queue = |(Queue { topic, queue_id: queue }, it): (Queue, Offsets)| {
+    let of_queue = |(Queue { topic, queue_id: queue, .. }, it): (Queue, Offsets)| {
         let (offset, end, read_until) = (it.consumer_offset, it.broker_offset, time(it.last_timestamp));
         Progress { topic, queue, offset, end, read_until, ..Progress::default() }
     };
-    Ok(table(body)?.into_iter().map(of_queue).collect())
+    Ok(table(body, TABLE)?.into_iter().map(of_queue).collect())
 }
 
 /// Reads a table by queue. Its keys are objects, so the body is not JSON; each key and each value is.
-fn table<T: DeserializeOwned>(body: &[u8]) -> serde_json::Result<Vec<(Queue, T)>> {
-    let mut rest = after(body, TABLE).ok_or_else(|| Error::missing_field("offsetTable"))?;
+fn table<T: DeserializeOwned>(body: &[u8], name: &'static str) -> serde_json::Result<Vec<(Queue, T)>> {
+    let mut rest = after(body, format!("\"{name}\"").as_bytes()).ok_or_else(|| Error::missing_field(name))?;
     expect(&mut rest, b':')?;
     expect(&mut rest, b'{')?;
     let mut all = Vec::new();
