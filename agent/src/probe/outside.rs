@@ -42,7 +42,7 @@ pub async fn look(atlas: &Atlas, progress: &dyn Fn()) -> Vec<Group> {
         (group.topics, group.warnings) = (table.len(), warnings(name, &troubles(atlas, name, &table).await));
         let mut sole = table.clone();
         sole.retain(|_, it| it.writable() > 0);
-        if group.has_writable_route && atlas.keep_sole(&mut sole, &[name]).await {
+        if group.has_writable_route && atlas.keep_sole(&mut sole, &[name]).await.unwrap_or_default() {
             group.warnings.extend(about(finding::TOPICS_ON_ONE_MASTER, name, &sole.into_keys().collect()));
         }
         let current = slaves.iter().zip(&group.members[1..]).filter(|(_, it)| it.lag == Some(0));

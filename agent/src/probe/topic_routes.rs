@@ -84,7 +84,7 @@ pub async fn troubles(atlas: &Atlas, group: &str, table: &Table) -> Troubles {
     let mut closed: Table =
         table.iter().filter(|(_, it)| !serves || it.writable() == 0).map(|(topic, it)| (topic.clone(), *it)).collect();
     // If no master serves, the verdict says so for all topics.
-    if !atlas.keep_sole(&mut closed, &[group]).await && !serves {
+    if !atlas.keep_sole(&mut closed, &[group]).await.unwrap_or_default() && !serves {
         return found;
     }
     let mut suspects = Vec::from_iter(table.iter().filter(|(_, it)| it.hides_messages()));

@@ -9,7 +9,7 @@ use futures_util::{StreamExt, future::join_all, stream};
 use rocketmq_agent_domain::{
     desired::{Desired, namesrv_addresses},
     health::{
-        finding::SOLE_MASTER,
+        finding::{SOLE_MASTER, SOLE_MASTER_UNKNOWN},
         routes::{Queues, Route, about},
         topics::is_of_users,
     },
@@ -21,10 +21,13 @@ use std::{
     collections::{BTreeMap, BTreeSet},
     time::Duration,
 };
+use tokio::time::{Instant, timeout_at};
 
 const TIMEOUT: Duration = Duration::from_secs(3);
 /// A topic without a message for so long is idle.
 const IDLE: Duration = Duration::from_secs(600);
+/// The time for a look at sole topics. One that is not known to be idle by then counts as in use.
+const LOOK: Duration = Duration::from_secs(10);
 const AT_ONCE: usize = 8;
 
 /// Topic → its queues on one broker.
@@ -120,43 +123,49 @@ impl Atlas {
     }
 
     /// Keeps the topics that no group but these takes sends for. Returns false if no other group is known to take any.
-    pub async fn keep_sole(&self, topics: &mut Table, groups: &[&str]) -> bool {
+    ///
+    /// # Errors
+    /// A master does not answer.
+    pub async fn keep_sole(&self, topics: &mut Table, groups: &[&str]) -> Result<bool, RemotingError> {
         let mut has_others = false;
         for group in self.groups.keys().filter(|it| !groups.contains(&it.as_str())) {
             if !topics.is_empty()
                 && self.takes_sends(group).await
                 && let Some(master) = self.head(group)
-                && let Ok(table) = self.table(&master).await
             {
+                let table = self.table(&master).await?;
                 topics.retain(|topic, _| table.get(topic).is_none_or(|it| it.writable() == 0));
                 has_others = true;
             }
         }
-        has_others
+        Ok(has_others)
     }
 
     /// Names the topics in use that lose their last writable queue if these groups are fenced together. Where no other
     /// master serves, all topics do, and other rules say so.
     pub async fn sole_topics(&self, groups: &[&str]) -> Option<Cause> {
-        let mut found = BTreeSet::new();
+        self.groups.keys().find(|it| !groups.contains(&it.as_str()))?;
+        let (mut found, names, end) = (BTreeSet::new(), groups.join(", "), Instant::now() + LOOK);
         for group in groups {
             let Some(master) = &self.head(group) else { continue };
-            let mut topics = self.table(master).await.unwrap_or_default();
-            topics.retain(|_, it| it.writable() > 0);
-            if self.keep_sole(&mut topics, groups).await {
-                let check = |topic: String| async move {
-                    let is_idle = master
-                        .last_send(&topic)
-                        .await
-                        .is_ok_and(|at| at.is_none_or(|at| clock::now().since(at) > IDLE));
-                    (!is_idle).then_some(topic)
-                };
-                let used: Vec<_> =
-                    stream::iter(topics.into_keys()).map(check).buffer_unordered(AT_ONCE).collect().await;
-                found.extend(used.into_iter().flatten());
-            }
+            let sole = async {
+                let mut topics = self.table(master).await?;
+                topics.retain(|_, it| it.writable() > 0);
+                self.keep_sole(&mut topics, groups).await.map(|has_others| has_others.then_some(topics))
+            };
+            let Ok(Ok(topics)) = timeout_at(end, sole).await else {
+                return Some(SOLE_MASTER_UNKNOWN.with(&[("broker", &names)]));
+            };
+            let check = |topic: String| async move {
+                let is_old = |at| clock::now().since(at) > IDLE;
+                let is_idle =
+                    Instant::now() < end && master.last_send(&topic).await.is_ok_and(|at| at.is_none_or(is_old));
+                (!is_idle).then_some(topic)
+            };
+            let checks = stream::iter(topics.unwrap_or_default().into_keys()).map(check);
+            found.extend(checks.buffer_unordered(AT_ONCE).collect::<Vec<_>>().await.into_iter().flatten());
         }
-        about(SOLE_MASTER, &groups.join(", "), &found)
+        about(SOLE_MASTER, &names, &found)
     }
 }
 

@@ -11,10 +11,9 @@ use std::{
     collections::BTreeMap,
     time::{Duration, Instant},
 };
-use tokio::time::timeout;
 use tracing::warn;
 
-/// How long a result counts, and how long a look may take.
+/// How long a result counts.
 const FRESH: Duration = Duration::from_secs(10);
 
 #[derive(Default)]
@@ -36,7 +35,7 @@ impl Looks {
             }
             let look = async { Atlas::of_host(client, desired).await.ok()?.sole_topics(&[name.as_str()]).await };
             let before = self.topics.remove(name);
-            if let Ok(Some(cause)) = timeout(FRESH, look).await {
+            if let Some(cause) = look.await {
                 if before.is_none() {
                     warn!(instance = %name, reason = %cause.id, "{}", in_words(&cause));
                 }

@@ -28,6 +28,11 @@ findings! {
         "`rocketmq-agent copy-topics` gives it a second master"
         => "只有 {broker} 有主题 {topics}‹ 等（另有 {more} 个）›：该主节点停止接收写入期间，发往它的消息会失败",
         "`rocketmq-agent copy-topics` 在另一个主节点上建立它";
+    SOLE_MASTER_UNKNOWN: "sole-master",
+        "the topics of {broker} could not be compared with those of the other masters: sends to a topic that only it has fail while it is drained",
+        "`rocketmq-agent copy-topics` gives such topics a second master"
+        => "无法把 {broker} 的主题与其他主节点的比较：它停止接收写入期间，发往只有它才有的主题的消息会失败",
+        "`rocketmq-agent copy-topics` 在另一个主节点上建立这样的主题";
     BUSY_BY_RATE: "broker-busy",
         "it refused‹ {count}› requests as \"broker busy\" in the {seconds} s from {from}: they came faster than it stores them",
         "spread the bursts, or add a master with `rocketmq-agent group add`"
