@@ -5,12 +5,12 @@ use crate::{
     host::{clock, untrusted},
     rocketmq::{
         acl,
-        remoting::{Broker, Client, OnlineKey},
+        remoting::{Broker, Client},
     },
 };
 use rocketmq_agent_domain::{
     desired::Instance,
-    health::busy::{Bottleneck, Episode, QUIET, has_overflowed, refusals},
+    health::busy::{Bottleneck, Episode, Limits, QUIET, has_overflowed, refusals},
     vocabulary::{InstanceName, Role, Timestamp},
 };
 use std::{
@@ -24,9 +24,6 @@ use tokio::task::spawn_blocking;
 const EVERY: Duration = Duration::from_secs(5);
 /// The most bytes that one look reads of a log.
 const MOST: u64 = 256 << 10;
-/// The default of `waitTimeMillsInSendQueue`, and a wait that is below any sensible value of it.
-const USUAL_LIMIT: Duration = Duration::from_millis(200);
-const HARMLESS: Duration = Duration::from_millis(20);
 
 /// Where each log ended at the last look.
 #[derive(Default)]
@@ -80,16 +77,18 @@ impl Watch {
         let (first, before) = self.before.replace((last, lines))?;
         let (_, lines) = self.before.as_ref()?;
         let refusals = lines.traffic.as_deref().map(refusals);
-        let was_busy = |limit| refusals.map_or_else(|| has_overflowed(&lines.watermark, limit), |count| count > 0);
-        was_busy(HARMLESS).then_some(())?;
-        let limit = master()
-            .config()
-            .await
-            .ok()
-            .and_then(|it| it.get(OnlineKey::WaitTimeMillsInSendQueue.name())?.parse().ok());
-        let limit = Some(limit.map_or(USUAL_LIMIT, Duration::from_millis)).filter(|limit| was_busy(*limit))?;
-        let bottleneck = Bottleneck::of(&(before.gc + &lines.gc), &(before.store + &lines.store), limit);
-        self.episode = Some(Episode { first, last, refusals, bottleneck }.after(self.episode));
+        let was_busy =
+            |limits| refusals.map_or_else(|| has_overflowed(&lines.watermark, &lines.store, limits), |count| count > 0);
+        // A write or a wait for the slave is logged when it ends, which can be after the last refusal.
+        let has_just_ended = self.episode.is_some_and(|it| it.last == first);
+        (has_just_ended || was_busy(Limits::LOWEST)).then_some(())?;
+        let limits = Limits::of(&master().config().await.unwrap_or_default());
+        let bottleneck = Bottleneck::of(&(before.gc + &lines.gc), &(before.store + &lines.store), limits.wait);
+        if was_busy(limits) {
+            self.episode = Some(Episode { first, last, refusals, bottleneck }.after(self.episode));
+        } else if let Some(episode) = self.episode.as_mut().filter(|_| has_just_ended) {
+            episode.bottleneck = episode.bottleneck.max(bottleneck);
+        }
         Some(())
     }
 }

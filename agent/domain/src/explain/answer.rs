@@ -4,6 +4,7 @@ use super::{brief::headline, causes::Problem, complaint::Complaint};
 use crate::{
     health::{
         consumers::{Backlog, FINDINGS, Kind, is_argument},
+        finding::{PAGE_CACHE_BUSY, QUEUE_WAITS},
         routes::{Queues, TopicView, Trouble},
     },
     language::Text,
@@ -54,7 +55,9 @@ impl Scene {
         let explains = |it: &&Problem| {
             [&it.point].into_iter().chain(&it.effects).filter(is_near).any(|it| complaint.follows_from(&it.cause))
         };
-        let point = &self.problems.iter().find(explains)?.point;
+        // A sample of the queue says less than the record of the refusals.
+        let is_sample = |it: &&Problem| [QUEUE_WAITS, PAGE_CACHE_BUSY].iter().any(|sample| sample.is(&it.point.cause));
+        let point = &self.problems.iter().filter(explains).min_by_key(is_sample)?.point;
         Some(Answer { id: Some(point.id.clone()), cause: headline(point).into(), next: point.next.first().cloned() })
     }
 

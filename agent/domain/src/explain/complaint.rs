@@ -22,8 +22,9 @@ pub enum Complaint {
     Timeout,
 }
 
-/// The first match counts: a timeout may wrap the error that caused it.
-const MARKS: [(Complaint, &[&str]); 14] = [
+/// The first match counts: a missing route or a timeout may wrap the error that caused it.
+const MARKS: [(Complaint, &[&str]); 15] = [
+    (Complaint::NoConnection, &["remotingconnectexception", "no name server address"]),
     (
         Complaint::NoRoute,
         &[
@@ -41,7 +42,7 @@ const MARKS: [(Complaint, &[&str]); 14] = [
     ),
     (Complaint::NoSlave, &["slave_not_available", "flush_slave_timeout", "in-sync replicas not enough"]),
     (Complaint::SlowFlush, &["flush_disk_timeout"]),
-    (Complaint::Forbidden, &["message is forbidden"]),
+    (Complaint::Forbidden, &["message is forbidden", "broker unable to service"]),
     (
         Complaint::Unauthorized,
         &[
@@ -59,16 +60,7 @@ const MARKS: [(Complaint, &[&str]); 14] = [
     (Complaint::NoFilter, &["by sql92"]),
     (Complaint::SecondClient, &["has been created before"]),
     (Complaint::NoBroker, &["the broker["]),
-    (
-        Complaint::NoConnection,
-        &[
-            "remotingconnectexception",
-            "connect to ",
-            "send request to ",
-            "no name server address",
-            "connection refused",
-        ],
-    ),
+    (Complaint::NoConnection, &["connect to ", "send request to ", "connection refused"]),
     (
         Complaint::Timeout,
         &[
@@ -129,7 +121,7 @@ pub fn topic_in(text: &str) -> Option<&str> {
 }
 
 pub fn group_in(text: &str) -> Option<&str> {
-    name_after(text, &["group[", "group [", "group:", "group="])
+    name_after(text, &["group[", "group [", "group:", "group=", "group no permission,"])
 }
 
 /// Returns the first `HOST:PORT`. A stack trace has `File.java:LINE`, which is none.
@@ -153,6 +145,8 @@ mod tests {
             ("CODE: 2  DESC: [TIMEOUT_CLEAN_QUEUE]broker busy, start flow control for a while", Busy),
             ("CODE: 14  DESC: service not available now, maybe disk full, CL:  0.91", DiskFull),
             ("SendResult [sendStatus=SLAVE_NOT_AVAILABLE, msgId=7F", NoSlave),
+            ("CODE: 1  DESC: broker unable to service, until 2100-01-01", Forbidden),
+            ("Can not find Message Queue for this topic, T Caused by: RemotingConnectException", NoConnection),
             ("FLUSH_DISK_TIMEOUT", SlowFlush),
             ("CODE: 16  DESC: the broker[10.0.0.1] sending message is forbidden", Forbidden),
             ("AclException: No accessKey is configured", Unauthorized),
@@ -173,6 +167,7 @@ mod tests {
     fn names_and_addresses_are_taken_from_the_text() {
         let texts = ["No route info of this topic, Or-1", "for the topic: Or-1\nSee http://x", "topic[Or-1] not exist"];
         assert_eq!(texts.map(topic_in), [Some("Or-1"); 3]);
+        assert_eq!(group_in("subscription group no permission, Billing BROKER: x"), Some("Billing"));
         assert_eq!(group_in("subscription group [Billing] does not exist"), Some("Billing"));
         assert_eq!(
             address_in("12:01:07 (Client.java:1400) connect to </10.0.0.1:10909> failed"),

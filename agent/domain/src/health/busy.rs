@@ -5,7 +5,7 @@
 
 use super::finding;
 use crate::vocabulary::{Cause, Timestamp};
-use std::time::Duration;
+use std::{collections::BTreeMap, time::Duration};
 
 /// Refusals with shorter pauses between them are one episode, and its finding lasts as long after the last one.
 pub const QUIET: Duration = Duration::from_secs(300);
@@ -26,6 +26,7 @@ pub struct Episode {
     pub last: Timestamp,
     /// `None` if the broker does not count them.
     pub refusals: Option<u64>,
+    /// That of its latest burst.
     pub bottleneck: Bottleneck,
 }
 
@@ -44,10 +45,36 @@ pub fn refusals(traffic: &str) -> u64 {
     entries.filter_map(|entry| entry.trim().strip_prefix("2:")?.parse().ok()).fold(0, u64::saturating_add)
 }
 
-/// Returns whether the send queue stood at its limit. The broker empties its head there, so a sample is just below it.
-pub fn has_overflowed(watermark: &str, limit: Duration) -> bool {
-    let samples = watermark.lines().filter(|line| line.contains("] Send Queue Size"));
-    numbers(samples, "SlowTimeMills: ").any(|millis| millis >= 900.0 * limit.as_secs_f64())
+/// Returns whether a broker of 4.x must have refused sends: their queue was nearly full or at its time limit, or one write
+/// held the store. The broker empties the head of the queue at that limit, so a sample is just below it.
+pub fn has_overflowed(watermark: &str, store: &str, limits: Limits) -> bool {
+    let samples = || watermark.lines().filter(|line| line.contains("] Send Queue Size"));
+    numbers(samples(), "SlowTimeMills: ").any(|millis| millis >= 900.0 * limits.wait.as_secs_f64())
+        || numbers(samples(), "Queue Size: ").any(|size| size >= 0.99 * f64::from(limits.capacity))
+        || numbers(store.lines(), " in lock cost time(ms)=").any(|millis| millis > 1000.0 * limits.write.as_secs_f64())
+}
+
+/// The limits beyond which a broker refuses sends.
+#[derive(Debug, Clone, Copy)]
+pub struct Limits {
+    pub wait: Duration,
+    capacity: u32,
+    write: Duration,
+}
+
+impl Limits {
+    /// Below any sensible setting.
+    pub const LOWEST: Self = Self { wait: Duration::from_millis(20), capacity: 500, write: Duration::ZERO };
+
+    /// Takes RocketMQ's default for a key that is missing.
+    pub fn of(config: &BTreeMap<String, String>) -> Self {
+        let number = |key, default: u32| config.get(key).and_then(|it| it.parse().ok()).unwrap_or(default);
+        Self {
+            wait: Duration::from_millis(number("waitTimeMillsInSendQueue", 200).into()),
+            capacity: number("sendThreadPoolQueueCapacity", 10_000),
+            write: Duration::from_millis(number("osPageCacheBusyTimeOutMills", 1000).into()),
+        }
+    }
 }
 
 impl Bottleneck {
@@ -70,7 +97,9 @@ impl Episode {
     pub fn after(self, before: Option<Self>) -> Self {
         let Some(before) = before.filter(|it| self.first.since(it.last) < QUIET) else { return self };
         let refusals = self.refusals.zip(before.refusals).map(|(new, old)| new.saturating_add(old));
-        Self { first: before.first, refusals, bottleneck: self.bottleneck.max(before.bottleneck), ..self }
+        let bottleneck =
+            if self.first > before.last { self.bottleneck } else { self.bottleneck.max(before.bottleneck) };
+        Self { first: before.first, refusals, bottleneck, ..self }
     }
 
     pub fn warning(&self, in_words: fn(Timestamp) -> String) -> Cause {
@@ -103,9 +132,18 @@ mod tests {
 
     #[test]
     fn only_the_send_queue_at_its_limit_has_overflowed() {
-        let of =
-            |queue, wait| has_overflowed(&format!("[WATERMARK] {queue} Queue Size: 90 SlowTimeMills: {wait}"), LIMIT);
-        assert_eq!([of("Send", 196), of("Send", 120), of("Pull", 900)], [true, false, false]);
+        let limits = Limits::of(&BTreeMap::new());
+        let of = |queue, size, wait| {
+            has_overflowed(&format!("[WATERMARK] {queue} Queue Size: {size} SlowTimeMills: {wait}"), "", limits)
+        };
+        assert_eq!(
+            [of("Send", 90, 196), of("Send", 9998, 50), of("Send", 90, 120), of("Pull", 90, 900)],
+            [true, true, false, false]
+        );
+        assert_eq!(
+            [600, 1600].map(|it| has_overflowed("", &format!("put in lock cost time(ms)={it}, x"), limits)),
+            [false, true]
+        );
     }
 
     #[test]
@@ -130,5 +168,7 @@ mod tests {
             Episode { first, last: first, refusals: Some(3), bottleneck: Bottleneck::Rate }
         };
         assert_eq!([200, 400].map(|it| at(it).after(Some(at(0))).refusals), [Some(6), Some(3)]);
+        let pause = Some(Episode { bottleneck: Bottleneck::Collector, ..at(0) });
+        assert_eq!([0, 20].map(|it| at(it).after(pause).bottleneck), [Bottleneck::Collector, Bottleneck::Rate]);
     }
 }
