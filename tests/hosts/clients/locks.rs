@@ -94,7 +94,7 @@ pub fn access_control_is_taken_back_half_way(lab: &mut Lab) {
 pub fn enforced_tls_that_nobody_confirms_is_taken_back(lab: &mut Lab) {
     lab.create_topic("Locked");
     let before = generation(lab, "vm1");
-    let said = applied(lab, &lab.host("vm1").read(FILE).replace(SPEAKS, ENFORCES), &["--confirm-within", "10m"]);
+    let said = applied(lab, &lab.host("vm1").read(FILE).replace(SPEAKS, ENFORCES), &["--confirm-within", "6m"]);
     assert!(said.contains("clients without TLS will be locked out"), "{said}");
     until_rolled_out(lab, before + 1);
     assert_eq!(masters_are_open(lab), [false; 2]);

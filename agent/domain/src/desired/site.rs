@@ -14,7 +14,7 @@ use super::{
 };
 use crate::{
     placement::Placement,
-    rocketmq::{acl::PLAIN_ACL, online::live_key},
+    rocketmq::{acl::PLAIN_ACL, online::live_key, tls},
     topology::{Host, Jar, JvmSettings, Topology},
     vocabulary::{InstanceName, Limits, Role, Version, hex},
 };
@@ -89,8 +89,9 @@ impl<'t> Site<'t> {
         files.extend(part.broker.as_ref().and_then(|broker| self.plain_acl(&folders, broker)));
         let mut arguments =
             self.arguments(&part, &folders, with_room_for_threads(share, part.role, settings), settings);
-        // Not in the fingerprint either, so that a new agent restarts no NameServer for it.
+        // Not in the fingerprint either, so that a new agent restarts nothing for them.
         arguments.splice(1..1, logback::option(self.version(&part), part.role));
+        arguments.splice(1..1, tls::proxy_option(&settings.java_options).filter(|_| part.role == Role::Proxy));
         let mut launch = self.launch(&part, &folders, arguments, fingerprint);
         // Trimmed after the fingerprint, so that a new agent restarts nothing for a blank.
         launch.environment.extend(settings.environment.iter().map(|(name, it)| (name.clone(), it.trim().to_owned())));

@@ -18,6 +18,12 @@ pub fn speaks(options: &[String]) -> bool {
     }
 }
 
+/// Returns the option that makes [`speaks`] true for all of a proxy. Its inner consumer ignores that default
+/// (`ClientConfig.useTLS` of 5.5.0), and the proxy does not start if that consumer reaches no NameServer.
+pub fn proxy_option(options: &[String]) -> Option<String> {
+    (enforces(options) && last(options, "-Dtls.enable=").is_none()).then(|| "-Dtls.enable=true".to_owned())
+}
+
 /// Returns the file with further properties, which override the command line (`TlsHelper.buildSslContext` of
 /// 4.7.0-5.5.0).
 pub fn config_file(options: &[String]) -> &str {
@@ -124,6 +130,8 @@ mod tests {
         let speaks = |words: &[&str]| speaks(&options(words));
         assert!(speaks(&["-Dtls.enable=TRUE"]) && speaks(&["-Dtls.server.mode=enforcing"]));
         assert!(!speaks(&["-Dtls.server.mode=enforcing", "-Dtls.enable=false"]));
+        let options = ["-Dtls.server.mode=enforcing", "-Dtls.enable=false"].map(str::to_owned);
+        assert_eq!([0, 1, 2].map(|count| super::proxy_option(&options[..count]).is_some()), [false, true, false]);
         assert!(!speaks(&[]) && !speaks(&["-Dtls.enable=true", "-Dtls.enable=no"]));
     }
 }
