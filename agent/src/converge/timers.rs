@@ -10,7 +10,7 @@ use crate::{
 use anyhow::Context;
 use rocketmq_agent_domain::{
     desired::{Instance, launch::StoreIdentity},
-    resend::Orphans,
+    resend::{Orphans, finding::TIMERS_OWED},
     vocabulary::{Role, Timestamp},
 };
 use std::{
@@ -84,21 +84,20 @@ impl Debt {
             Some(lost) => lost,
             None => self.lost.insert(search(jvm, instance, store, &master).await?),
         };
+        let owed = orphans::owed(&instance.launch);
         if lost.is_empty() {
-            return Ok(());
+            return Ok(owed.remove()?);
         }
         let done = orphans::revive(lost, store, jvm.inputs.account, &master).await?;
         if done.sent > 0 {
             warn!(instance = %name, "{name}: {} long timers had left its wheel while it was a slave, and were sent again", done.sent);
         }
-        anyhow::ensure!(
-            lost.is_empty(),
-            "it cannot take {} of them now: {:?} of {:?}",
-            lost.len(),
-            done.kept,
-            done.topics
-        );
-        Ok(())
+        if lost.is_empty() {
+            return Ok(owed.remove()?);
+        }
+        let topics = Vec::from_iter(done.topics.iter().map(|it| it.as_str())).join(", ");
+        owed.write(&(jvm.pid, TIMERS_OWED.with(&[("count", &lost.len()), ("topics", &topics)])))?;
+        anyhow::bail!("it cannot take some of them now: {:?}", done.kept)
     }
 }
 

@@ -7,6 +7,7 @@ use crate::{
     admission::Admission,
     converge::agreement,
     host::clock,
+    resend::orphans,
     store::{branches, divergence, lost_tables, mark, queues, rewind, scrub},
     supervise::Supervisor,
 };
@@ -65,6 +66,12 @@ pub(super) fn tell(
         && report.pid == Some(pid)
     {
         report.warnings.extend(warnings);
+    }
+    if report.role == Role::Master
+        && let Ok(Some((pid, cause))) = orphans::owed(&instance.launch).read()
+        && report.pid == Some(pid)
+    {
+        report.warnings.push(cause);
     }
     // A broker that takes over from this one would lack the lost tables too.
     let lost = lost_tables::cause(&instance.launch, clock::in_words);

@@ -7,14 +7,21 @@ use crate::{
     rocketmq::remoting::{Broker, OutgoingMessage},
     store::{
         commit_log::{LocalLog, Source},
+        notes::Note,
         timers,
     },
 };
 use rocketmq_agent_domain::{
-    desired::launch::StoreIdentity,
+    desired::launch::{Launch, StoreIdentity},
     resend::{Orphans, Progress, revival},
+    vocabulary::Cause,
 };
 use std::ops::Range;
+
+/// Returns the note of the timers that a master cannot take, with its pid.
+pub fn owed(launch: &Launch) -> Note<(u32, Cause)> {
+    Note::new(&launch.directory, "timers-owed")
+}
 
 /// Searches a master's store. Returns where its commit log has the lost timers.
 ///

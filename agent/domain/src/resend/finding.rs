@@ -21,4 +21,9 @@ findings! {
         "`rocketmq-agent messages {file} --kept` prints them. `--resend` tries them again, with `--ordered` also the ordered ones. Then move the file out of its folder"
         => "{file} 里有 {count} 条消息没有重新发送（{why}）；它们的主题包括 {topics}",
         "`rocketmq-agent messages {file} --kept` 会打印它们。`--resend` 会再试一次，加上 `--ordered` 时也发送顺序消息。之后把这个文件移出所在目录";
+    TIMERS_OWED: "timers-owed" [Alarm],
+        "the master has skipped {count} long timers as a slave, and cannot take them now; their topics include {topics}",
+        "`rocketmq-agent explain TOPIC` says how to make each topic take sends; the agent then sends them"
+        => "主节点作为从节点时跳过了 {count} 条很长的定时消息，现在无法重新接收它们；它们的主题包括 {topics}",
+        "`rocketmq-agent explain TOPIC` 说明如何让每个主题接收消息；之后 agent 会发送它们";
 }

@@ -20,4 +20,8 @@ meanings! {
         "The messages of a set-aside file were sent to the group's master again." => "放到一边的文件里的消息已重新发送给这个组的主节点。",
         "Consumers may get them twice, and after newer messages. Each copy has the original UNIQ_KEY." => "消费者可能收到两次，也可能在较新的消息之后收到。每个副本都有原来的 UNIQ_KEY。",
         "Nothing. The warning ends after a day. The agent never deletes the file." => "不需要做什么。警告一天后消失。agent 从不删除这个文件。";
+    "timers-owed":
+        "A new master must get long timers again, but their topic is missing or read-only." => "新的主节点需要重新得到很长的定时消息，但它们的主题不存在或只读。",
+        "They are lost if their messages expire, or if the master changes after they are due. A planned change of master refuses." => "如果它们的消息过期，或到期之后更换主节点，它们就会丢失。计划内的主节点切换会被拒绝。",
+        "Create the topic or make it writable until the finding ends." => "建立该主题或让它可写，直到这项发现结束。";
 }

@@ -10,7 +10,8 @@ use crate::{
     language::Text,
     operations::{finding, step::elected_master, waiver::Waived},
     register::{document::intent::Move, protocol::Protocol},
-    vocabulary::{BrokerName, HostName},
+    resend::finding::TIMERS_OWED,
+    vocabulary::{BrokerName, Cause, HostName},
 };
 
 /// What others say of a master whose agent is silent.
@@ -107,11 +108,13 @@ impl Draft<'_> {
         let checks = [(Count::Missing, finding::HEIR_LACKS), (Count::Numbering, finding::HEIR_DIFFERS)];
         for (count, finding) in checks.into_iter().chain([(Count::Users, finding::HEIR_ADMITS)]) {
             let Some(found) = self.count(count, next)? else { continue };
-            let cause = finding.with(&[("group", group), ("host", host), ("found", &found)]);
-            if !waived.unread {
-                return Err(text!("nothing was changed: {}", "没有做任何更改：{}", in_words(&cause)).into());
-            }
-            self.say(text!("given up: {}", "将放弃：{}", cause.what));
+            self.give_up(&finding.with(&[("group", group), ("host", host), ("found", &found)]), waived)?;
+        }
+        let members =
+            self.placement.members(group).filter_map(|it| self.facts.report.instance(group.as_str(), &it.host));
+        let owed = members.flat_map(|it| &it.warnings).find(|it| TIMERS_OWED.is(it)).cloned();
+        if let Some(cause) = owed {
+            self.give_up(&cause, waived)?;
         }
         let is_older = self.facts.agents.get(host).is_some_and(|it| *it < Protocol::REBOOTS);
         if is_older && let Some(found) = self.count(Count::Timers, next)? {
@@ -121,6 +124,14 @@ impl Draft<'_> {
             ));
         }
         Ok(self.lines.len() == lines)
+    }
+
+    fn give_up(&mut self, cause: &Cause, waived: Waived) -> Result<(), Halt> {
+        if !waived.unread {
+            return Err(text!("nothing was changed: {}", "没有做任何更改：{}", in_words(cause)).into());
+        }
+        self.say(text!("given up: {}", "将放弃：{}", cause.what));
+        Ok(())
     }
 
     /// Checks a slave whose master does not answer. It must have been in sync.
