@@ -122,6 +122,7 @@ pub fn a_cluster_of_init_with_acl_admits_only_those_with_its_key(lab: &mut Lab) 
     lab.until_ready();
     let refused = lab.wait(lab.broker("vm2", "broker-b").config()).unwrap_err();
     assert!(refused.unauthorized().is_some(), "{refused}");
+    assert_eq!(crate::truth::errors::explanation(lab, &refused.to_string())["name"], "unauthorized");
     lab.vms[1].ok(&["rocketmq-agent", "smoke"]);
     let key = lab.vms[1].read("etc/rocketmq-agent/acl.key");
     assert!(lab.vms.iter().all(|vm| !vm.ok(&["journalctl", "--no-pager"]).contains(key.trim())));

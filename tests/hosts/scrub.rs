@@ -13,6 +13,7 @@ use crate::{
         until,
     },
     scrub,
+    truth::notices,
     vm::{self, DATA},
 };
 use serde_json::Value;
@@ -151,11 +152,13 @@ pub fn a_broker_whose_open_file_is_cut_restarts_and_loses_nothing(lab: &mut Lab)
 }
 
 pub fn damage_in_both_copies_costs_only_the_damaged_message(lab: &mut Lab) {
+    notices::listen(lab);
     let end = lab.instance("vm1", "broker-b").unwrap().max_offset;
     for host in ["vm1", "vm2"] {
         flip(file(lab, host, "broker-b", 0), BODY);
     }
     assert_eq!(scrubbed(lab, "vm2", &["broker-b"], 3)["logs"][0]["damaged"][0]["kind"], "broken");
+    notices::until_told(lab, "log-damaged", "broker-b");
     let pid = lab.pid("vm2", "broker-b");
     lab.vm("vm2").signal(pid, "KILL");
     until(LONG, "broker-b waits", || {

@@ -7,6 +7,7 @@ use crate::{
     power::until_back,
     real::{LONG, poll, until},
     silence::{all_is_well, until_step},
+    truth::notices,
     vm::{self, DATA},
     workload::{OFFSETS, Workload},
 };
@@ -186,6 +187,7 @@ pub fn what_a_killed_broker_left_in_the_page_cache_survives_a_later_power_loss(l
 
 /// Without its reserve, each write to the index fails, and one of those errors ends the thread.
 pub fn a_master_that_fills_no_queues_after_a_full_disk_says_what_to_type(lab: &mut Lab) {
+    notices::listen(lab);
     let mut clients = Workload::start(lab, "dispatch");
     let (vm, home) = (lab.host("vm1"), "/var/lib/rocketmq/broker-a");
     // By then, every queue has its reserve.
@@ -201,6 +203,7 @@ pub fn a_master_that_fills_no_queues_after_a_full_disk_says_what_to_type(lab: &m
     vm.ok(&["systemctl", "start", "rocketmq-agent"]);
     let says = |id| lab.instance("vm1", GROUP).is_ok_and(|it| it.warnings.iter().any(|it| it.id.as_str() == id));
     until(LONG, "the agent says so", || says("dispatch-stalled"));
+    notices::until_told(lab, "dispatch-stalled", GROUP);
     vm.ok(&["rocketmq-agent", "restart", GROUP]);
     lab.until_ready();
     clients.all_is_delivered(lab);

@@ -60,6 +60,7 @@ pub fn an_emptied_member_elects_nobody_who_lacks_messages(lab: &mut Lab) {
 }
 
 pub fn a_lost_host_is_replaced_and_its_successor_counts_once_it_replicates(lab: &mut Lab) {
+    share_a_secret(lab);
     let sender = Sender::start_with_defaults(lab, "Kept", "replaced", 20);
     lab.vm("vm3").power_off();
     lab.lose("vm3");

@@ -2,10 +2,11 @@
 //
 //   TOPIC                              sends 12 messages, and prints "sent TOPIC" for each SEND_OK
 //   GROUP:TOPIC,...:TAGS:NAME[:all]    starts a push consumer of that instanceName, which prints "got TOPIC ID" and
-//                                      "body TEXT". With the last word it broadcasts
+//                                      "body TEXT". With the last word it broadcasts. A NAME of "slow" finishes no message
 //
 // It then prints "started", and ends when stdin closes.
 
+import java.util.concurrent.locks.LockSupport;
 import org.apache.rocketmq.client.consumer.DefaultMQPushConsumer;
 import org.apache.rocketmq.client.consumer.listener.ConsumeConcurrentlyStatus;
 import org.apache.rocketmq.client.consumer.listener.MessageListenerConcurrently;
@@ -56,6 +57,9 @@ public final class Application {
         consumer.registerMessageListener((MessageListenerConcurrently) (messages, context) -> {
             messages.forEach(it -> System.out.println("got " + it.getTopic() + " " + it.getMsgId()));
             messages.forEach(it -> System.out.println("body " + new String(it.getBody())));
+            while (words[3].equals("slow")) {
+                LockSupport.park();
+            }
             return ConsumeConcurrentlyStatus.CONSUME_SUCCESS;
         });
         consumer.start();

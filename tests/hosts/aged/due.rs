@@ -2,7 +2,7 @@
 
 use super::{
     past::{GROUP, create, fill_to, master, send, slave_host, warm_up},
-    queues::switch_over,
+    queues::{switch_over, upgrade},
 };
 use crate::{
     lab::Lab,
@@ -11,7 +11,7 @@ use crate::{
     real::{LONG, made, root, until},
     vm::{self, DATA},
 };
-use rocketmq_agent::rocketmq::remoting::{OutgoingMessage, SendStatus};
+use rocketmq_agent::rocketmq::remoting::{OutgoingMessage, Perm, SendStatus, TopicConfig};
 use std::{
     process::Command,
     time::{Duration, Instant},
@@ -55,6 +55,9 @@ pub fn what_falls_due_on_a_full_disk_arrives_when_it_has_room(lab: &mut Lab) {
     let vm = lab.host(lab.master_of(GROUP));
     fill_to(vm, 93);
     never(Duration::from_secs(95), "a full disk takes a message", || delivered(lab, "Due") > 0);
+    // Five percent of the disk.
+    vm.ok(&["truncate", "--size", "-100M", &format!("/{DATA}/ballast")]);
+    never(Duration::from_secs(25), "it is ready at 88 %", || lab.instance(vm.name, GROUP).unwrap().is_ready());
     vm.ok(&["rm", &format!("/{DATA}/ballast")]);
     lab.until_ready();
     lab.receive_all("Due", "DueReader", &due.concat());
@@ -62,15 +65,36 @@ pub fn what_falls_due_on_a_full_disk_arrives_when_it_has_room(lab: &mut Lab) {
 }
 
 /// The first master holds them in a slot at half the window. It passes that slot as a slave, and then leads again.
-pub fn long_timers_survive_two_switchovers(lab: &mut Lab) {
+fn through_two_switchovers(lab: &Lab, before: impl FnOnce()) -> Vec<String> {
     create(lab, GROUP, "Long");
     let began = Instant::now();
     let bodies = send_later(lab, "Long", "TIMER_DELAY_SEC", [WINDOW; 50].into_iter());
+    before();
     switch_over(lab);
     let half = Duration::from_secs(WINDOW / 2 - 15).saturating_sub(began.elapsed());
     never(half, "a timer comes early", || delivered(lab, "Long") > 0);
     switch_over(lab);
+    bodies
+}
+
+pub fn long_timers_of_an_earlier_agent_wait_for_their_read_only_topic(lab: &mut Lab) {
+    let bodies = through_two_switchovers(lab, || {
+        let read_only = TopicConfig { perm: Perm(4), ..TopicConfig::new("Long", 1) };
+        lab.wait(master(lab, GROUP).create_topic(&read_only)).unwrap();
+        upgrade(lab);
+    });
+    assert!(lab.until_reason("vm1", GROUP, "timers-owed").contains("Long"));
+    let refusal = lab.vms[0].exec(&["rocketmq-agent", "group", "switchover", GROUP, "--yes"]);
+    assert!(refusal.status.code() == Some(1) && vm::text(&refusal).contains("Long"), "{refusal:?}");
+    create(lab, GROUP, "Long");
     lab.receive_all("Long", "LongReader", &bodies);
+    until(LONG, "the finding ends", || {
+        lab.instance("vm1", GROUP).unwrap().warnings.iter().all(|it| it.id != "timers-owed")
+    });
+}
+
+pub fn long_timers_survive_two_switchovers(lab: &mut Lab) {
+    lab.receive_all("Long", "LongReader", &through_two_switchovers(lab, || {}));
     let count = delivered(lab, "Long");
     lab.host(lab.master_of(GROUP)).ok(&["systemctl", "restart", "rocketmq-agent"]);
     never(Duration::from_secs(30), "a new agent sends them again", || delivered(lab, "Long") > count);

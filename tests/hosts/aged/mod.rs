@@ -48,6 +48,11 @@ pub fn of_timers() -> Vec<Suite<Lab>> {
             due::what_falls_due_on_a_full_disk_arrives_when_it_has_room
         ),
         suite!("due-long", with_short_window(readme("5.5.0")), due::long_timers_survive_two_switchovers),
+        suite!(
+            "due-42e761c6",
+            with_short_window(readme("5.5.0").of_release("42e761c6")),
+            due::long_timers_of_an_earlier_agent_wait_for_their_read_only_topic
+        ),
         Suite {
             name: "due-elected",
             lab: || with_short_window(aged(Lab::with_defaults("5.5.0", "controller", &["vm1", "vm2", "vm3"]))),

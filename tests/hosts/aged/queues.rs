@@ -18,6 +18,14 @@ pub(super) fn switch_over(lab: &Lab) {
     assert_eq!(lab.master_of(GROUP), heir);
 }
 
+pub(super) fn upgrade(lab: &Lab) {
+    for vm in &lab.vms {
+        vm.copy_in(&package(), "root/rocketmq-agent.deb");
+        vm.ok(&["dpkg", "-i", "/root/rocketmq-agent.deb"]);
+    }
+    lab.until_ready();
+}
+
 /// Fills a topic, deletes it, and makes it again with so many messages. Returns those.
 fn make_again(lab: &Lab, topic: &str, count: usize) -> Vec<String> {
     create(lab, GROUP, topic);
@@ -90,11 +98,7 @@ pub fn messages_that_an_earlier_switchover_hid_arrive_after_the_upgrade(lab: &mu
     let readable = queue(lab, lab.master_of(GROUP), "Hidden").unwrap();
     assert_eq!(readable.iter().filter(|(_, body)| new.contains(body)).count(), 1);
     let later = send(lab, GROUP, "Hidden", "later", 5);
-    for vm in &lab.vms {
-        vm.copy_in(&package(), "root/rocketmq-agent.deb");
-        vm.ok(&["dpkg", "-i", "/root/rocketmq-agent.deb"]);
-    }
-    lab.until_ready();
+    upgrade(lab);
     println!("{}", lab.until_reason(slave_host(lab), GROUP, "queues-differ"));
     lab.receive_all("Hidden", "HiddenReader", &[new, later].concat());
     until_members_agree(lab, "Hidden");

@@ -5,7 +5,8 @@ use crate::{
     operations::ok,
     real::{LONG, grpc_client, grpc_command, poll, until},
 };
-use std::process::Stdio;
+use rocketmq_agent::rocketmq::grpc::{Proxy, query_route};
+use std::{process::Stdio, time::Instant};
 
 const PROXY: &str = "10.77.0.1:8081";
 const TOPIC: &str = "Pushed";
@@ -58,5 +59,24 @@ pub fn without_acting_slaves_the_drain_and_the_proxy_say_who_cannot_read(lab: &m
     assert_eq!(lab.get("vm1", "/health/proxy").unwrap().0, 200, "senders keep their proxy");
     println!("{}", crate::vm::text(&lab.host("vm1").exec(&["rocketmq-agent", "status"])));
     lab.vm("vm2").boot();
+    lab.until_ready();
+}
+
+/// A proxy remembers for 20 s that a NameServer had no route, also if the brokers had only not registered yet.
+pub fn a_proxy_keeps_its_routes_unless_all_namesrvs_restart_together(lab: &mut Lab) {
+    let proxy = Proxy { address: PROXY.parse().unwrap(), over_tls: false, signer: None };
+    let has_route = |topic| lab.wait(query_route(proxy, topic, LONG)).unwrap().code == 20000;
+    for vm in &lab.vms {
+        let mut restart = vm.begin(&["rocketmq-agent", "restart", "namesrv"]);
+        until(LONG, "it has restarted", || {
+            assert!(has_route("broker-a"));
+            restart.try_wait().unwrap().is_some_and(|it| it.success())
+        });
+    }
+    let pids = Vec::from_iter(lab.vms.iter().map(|vm| lab.pid(vm.name, "namesrv")));
+    lab.vms.iter().zip(pids).for_each(|(vm, pid)| vm.signal(pid, "KILL"));
+    let began = Instant::now();
+    until(LONG, "a topic that it did not know has a route", || has_route("broker-b"));
+    println!("  no route for {} s", began.elapsed().as_secs());
     lab.until_ready();
 }

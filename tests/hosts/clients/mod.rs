@@ -39,6 +39,7 @@ pub fn suites() -> Vec<Suite<Lab>> {
             "users",
             readme("5.5.0").with_access_control(),
             users::a_slave_with_other_users_is_named_and_is_not_made_master,
+            users::a_resync_and_a_switchover_keep_users_and_enable_none,
         ),
         Suite {
             name: "users-elected",
@@ -69,6 +70,7 @@ pub fn suites() -> Vec<Suite<Lab>> {
         suite!(
             "grpc-plain",
             with_proxies(readme("5.5.0")),
+            grpc::a_proxy_keeps_its_routes_unless_all_namesrvs_restart_together,
             grpc::without_acting_slaves_the_drain_and_the_proxy_say_who_cannot_read,
         ),
         suite!("locks-acl", rolling(with_proxies(readme("5.5.0"))), locks::access_control_goes_on_and_off_again),

@@ -90,3 +90,16 @@ pub fn an_elected_master_admits_nobody_whom_the_former_one_refused(lab: &mut Lab
     lab.vm(master).boot();
     lab.until_ready();
 }
+
+pub fn a_resync_and_a_switchover_keep_users_and_enable_none(lab: &mut Lab) {
+    for host in ["vm1", "vm2"] {
+        ["hired", "gone"].iter().for_each(|name| admit(lab, host, name));
+        lab.wait(lab.broker(host, GROUP).update_user(&user("gone", true))).unwrap();
+    }
+    let heir = crate::aged::past::slave_host(lab);
+    for command in ["resync", "group switchover"] {
+        ok(lab.host(heir), &format!("{command} {GROUP} --yes"));
+        lab.until_ready();
+    }
+    assert_eq!(["hired", "gone"].map(|name| refuses(lab, heir, name)), [Some(false), Some(true)]);
+}

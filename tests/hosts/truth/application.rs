@@ -1,4 +1,4 @@
-//! A running tests/java/Application.java.
+//! A running tests/java/Application.java or Mishaps.java.
 
 use crate::{
     lab::Lab,
@@ -14,10 +14,14 @@ pub struct Application(Child, NamedTempFile);
 
 impl Application {
     pub fn start(lab: &Lab, words: &str) -> Self {
+        Self::of_class(lab, "Application", words)
+    }
+
+    pub fn of_class(lab: &Lab, class: &str, words: &str) -> Self {
         let (mut java, log) = (Command::new("java"), NamedTempFile::new_in(&lab.dir).unwrap());
         java.args(["-Xmx192m", "-XX:TieredStopAtLevel=1", &format!("-Duser.home={}", lab.dir.display()), "-cp"]);
         java.arg(made(&format!("client-{}/lib", lab.version)).join("*"))
-            .arg(root().join("tests/java/Application.java"));
+            .arg(root().join(format!("tests/java/{class}.java")));
         java.arg(lab.namesrv_list()).args(words.split(' ')).stdin(Stdio::piped()).stdout(log.reopen().unwrap());
         let it = Self(java.spawn().unwrap(), log);
         until(LONG, "the application has started", || !it.lines("started").is_empty());

@@ -48,7 +48,7 @@ pub fn a_look_from_outside_needs_no_root_and_no_file(lab: &mut Lab) {
 }
 
 /// Writes 5,000 sends at once, faster than a client of an unoptimised build could. Returns how many got SYSTEM_BUSY.
-fn burst(address: &str) -> usize {
+pub(super) fn burst(address: &str) -> usize {
     let head = r#"{"code":310,"extFields":{"a":"p","b":"Warm","c":"TBW102","d":"1","e":"0","f":"0","g":"1","h":"0","m":"false"}}"#;
     let length = head.len() as u32;
     let frame = [&(length + 5).to_be_bytes()[..], &length.to_be_bytes(), head.as_bytes(), b"x"].concat();

@@ -4,6 +4,9 @@
 
 pub mod application;
 mod brokers;
+mod busy;
+pub mod errors;
+pub mod notices;
 mod readers;
 mod topics;
 
@@ -13,6 +16,7 @@ use crate::{
     lab::Lab,
     operations::ok,
     real::runner::{Suite, claims},
+    two_faults::suite,
 };
 use serde_json::Value;
 
@@ -33,6 +37,7 @@ pub fn suites() -> Vec<Suite<Lab>> {
     let claims = || {
         claims![Lab:
             joining::init_and_join_bring_up_four_brokers_in_sync,
+            readers::no_switchover_leaves_behind_what_a_broadcasting_member_has_not_read,
             brokers::smoke_measures_each_master_under_a_load,
             topics::can_send_and_lag_are_what_the_official_clients_get,
             readers::groups_that_miss_messages_are_named_with_their_members,
@@ -41,6 +46,7 @@ pub fn suites() -> Vec<Suite<Lab>> {
             brokers::a_value_from_mqadmin_survives_a_restart_of_the_agent,
             brokers::a_silent_agent_is_dated_from_its_end_and_not_from_the_first_look,
             readers::messages_that_were_deleted_unread_are_notified,
+            readers::lag_counts_a_hidden_queue_behind_an_empty_one,
             topics::a_restart_names_the_topic_in_use_that_has_no_other_master,
             brokers::only_a_master_that_spins_after_transactions_is_named,
             bring_up::stopping_the_hosts_leaves_no_abort_file,
@@ -49,5 +55,31 @@ pub fn suites() -> Vec<Suite<Lab>> {
     vec![
         Suite { name: "truth", lab: || lab("5.5.0"), claims: claims() },
         Suite { name: "truth-4.9.4", lab: || lab("4.9.4"), claims: claims() },
+        suite!(
+            "errors",
+            lab("5.5.0"),
+            errors::explain_names_the_cause_of_the_usual_mistakes,
+            busy::a_busy_master_blames_the_rate_of_a_flood,
+            busy::a_busy_master_blames_its_paused_slave,
+            busy::a_busy_master_blames_its_frozen_disk,
+            busy::a_busy_master_blames_its_collector,
+            errors::explain_leads_from_a_refused_send_to_the_full_disk,
+        ),
+        suite!(
+            "errors-4.9.4",
+            lab("4.9.4"),
+            errors::explain_names_the_cause_of_the_usual_mistakes,
+            busy::a_busy_master_blames_the_rate_of_a_flood,
+            busy::a_busy_master_blames_its_frozen_disk,
+            busy::a_busy_master_blames_its_collector,
+            errors::explain_leads_from_a_refused_send_to_the_full_disk,
+        ),
+        suite!(
+            "warnings",
+            lab("5.5.0"),
+            topics::a_drain_says_when_a_silent_master_hides_its_topics,
+            notices::a_certificate_near_its_end_is_notified,
+            topics::an_unattended_roll_out_waits_three_minutes_for_a_topic_on_one_master,
+        ),
     ]
 }

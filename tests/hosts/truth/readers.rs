@@ -1,12 +1,17 @@
 //! Consumer groups that do not get their messages.
 
-use super::{application::Application, json};
+use super::{
+    application::Application,
+    json,
+    notices::{listen, until_told},
+};
 use crate::{
     aged::past::{GROUP, create, expire, grow, master, send},
     lab::Lab,
     operations::ok,
-    real::{LONG, poll},
+    real::{LONG, poll, until},
 };
+use rocketmq_agent::rocketmq::remoting::{OutgoingMessage, TopicConfig};
 use serde_json::Value;
 
 fn row(lab: &Lab, group: &str, topic: &str) -> Value {
@@ -61,22 +66,51 @@ pub fn groups_that_miss_messages_are_named_with_their_members(lab: &mut Lab) {
 }
 
 pub fn messages_that_were_deleted_unread_are_notified(lab: &mut Lab) {
-    let vm = lab.host("vm1");
-    vm.ok(&["install", "-d", "-o", "nobody", "/var/lib/told"]);
-    let program = "[[program]]\ncommand = [\"/bin/sh\", \"-c\", \"cat >> /var/lib/told/all\"]\nuser = \"nobody\"\n";
-    vm.write_secret("etc/rocketmq-agent/notify.toml", program);
+    listen(lab);
     create(lab, GROUP, "Late");
     lab.receive_all("Late", "Sleeper", &send(lab, GROUP, "Late", "read", 10));
     send(lab, GROUP, "Late", "deleted", 70);
+    create(lab, GROUP, "Void");
+    send(lab, GROUP, "Void", "deleted", 20);
+    lab.wait(master(lab, GROUP).set_offset("Sleeper", "Void", 0, 1)).unwrap();
     grow(lab, GROUP, 30);
     send(lab, GROUP, "Late", "kept", 5);
     ["vm1", "vm2"].iter().for_each(|host| expire(lab, host));
-    poll(LONG, "the receiver is told", || {
-        let told = std::fs::read_to_string(vm.path("var/lib/told/all")).unwrap_or_default();
-        let notices = serde_json::Deserializer::from_str(&told).into_iter::<Value>().map_while(Result::ok);
-        let mut new = notices.flat_map(|it| it["new"].as_array().cloned().unwrap_or_default());
-        new.find(|it| it["id"] == "unread-deleted" && it["what"].to_string().contains("Sleeper"))
-            .ok_or(format!("{} bytes", told.len()))
+    assert_eq!(["Late", "Void"].map(|topic| row(lab, "Sleeper", topic)["lag"].take()), [5, 0]);
+    until_told(lab, "unread-deleted", "Sleeper");
+    send(lab, GROUP, "Void", "new", 3);
+    poll(LONG / 8, "only the new ones count", || {
+        (row(lab, "Sleeper", "Void")["lag"] == 3).then_some(()).ok_or(String::new())
     });
-    assert_eq!(row(lab, "Sleeper", "Late")["lag"], 5);
+}
+
+pub fn lag_counts_a_hidden_queue_behind_an_empty_one(lab: &mut Lab) {
+    let broker = master(lab, GROUP);
+    lab.wait(broker.create_topic(&TopicConfig::new("Shrunk", 8))).unwrap();
+    lab.wait(broker.send(OutgoingMessage::new("Shrunk", 6, "hidden"))).unwrap();
+    create(lab, GROUP, "Shrunk");
+    lab.wait(broker.set_offset("Sleeper", "Shrunk", 0, 0)).unwrap();
+    assert_eq!(row(lab, "Sleeper", "Shrunk")["unreadable"], 1);
+}
+
+/// Another group has read everything, and so has one of the two members.
+pub fn no_switchover_leaves_behind_what_a_broadcasting_member_has_not_read(lab: &mut Lab) {
+    create(lab, GROUP, "News");
+    let members = ["slow", "fast"].map(|name| Application::start(lab, &format!("Screens:News:*:{name}:all")));
+    let mut sent = Vec::new();
+    until(LONG, "both members get messages", || {
+        sent.extend(send(lab, GROUP, "News", &format!("n{}", sent.len()), 100));
+        members.iter().all(|it| !it.lines("got ").is_empty())
+    });
+    lab.receive_all("News", "Archive", &sent);
+    grow(lab, GROUP, 30);
+    expire(lab, "vm2");
+    let preview = || lab.vms[0].exec(&["rocketmq-agent", "group", "switchover", GROUP, "--dry-run"]);
+    let (refusal, [slow, _fast]) = (preview(), members);
+    assert!(refusal.status.code() == Some(1) && crate::vm::text(&refusal).contains("News@Screens: "), "{refusal:?}");
+    drop(slow);
+    poll(LONG, "the other member holds nothing back", || match preview() {
+        said if said.status.code() == Some(3) => Ok(()),
+        said => Err(crate::vm::text(&said)),
+    });
 }

@@ -6,13 +6,15 @@ use crate::{
     bench::number,
     commit_logs::GROUPS,
     lab::Lab,
+    members::never,
+    one_file::{FILE, apply_with},
     operations::ok,
     real::{LONG, poll, until},
     vm,
 };
 use rocketmq_agent::rocketmq::remoting::{Perm, TopicConfig};
 use serde_json::Value;
-use std::{collections::BTreeSet, process::Stdio};
+use std::{collections::BTreeSet, process::Stdio, time::Duration};
 
 /// Draws a topic's settings in these groups. Returns what `explain` says once the routes show them.
 fn draw(lab: &Lab, random: &mut fastrand::Rng, topic: &str, groups: &[&str]) -> Value {
@@ -75,5 +77,30 @@ pub fn a_restart_names_the_topic_in_use_that_has_no_other_master(lab: &mut Lab) 
     println!("{}", ok(vm, "explain Alone"));
     let said = restart.wait_with_output().unwrap();
     assert!(said.status.success() && names_it(&vm::text(&said)), "{said:?}");
+    lab.until_ready();
+}
+
+pub fn a_drain_says_when_a_silent_master_hides_its_topics(lab: &mut Lab) {
+    let (vm, pid) = (lab.host("vm1"), lab.pid("vm1", GROUP));
+    let script = format!("kill -STOP {pid}; rocketmq-agent host drain vm1 --dry-run 2>&1; kill -CONT {pid}");
+    let said = vm.ok(&["sh", "-c", &script]);
+    assert!(said.contains("could not be compared"), "{said}");
+    lab.until_ready();
+}
+
+pub fn an_unattended_roll_out_waits_three_minutes_for_a_topic_on_one_master(lab: &mut Lab) {
+    create(lab, GROUP, "Alone");
+    send(lab, GROUP, "Alone", "only", 1);
+    let (vm, file) = (lab.host("vm1"), lab.host("vm1").read(FILE));
+    let changed = format!("[rollout]\nrestart = \"auto\"\n{}", file.replace("\"256M\"", "\"272M\""));
+    assert!(apply_with(vm, &changed, &[]).status.success());
+    let waits =
+        || lab.instance("vm2", GROUP).unwrap().rollout.and_then(|it| it.waits).is_some_and(|it| it.id == "sole-master");
+    until(LONG, "the turn says why it waits", waits);
+    println!("{}", ok(vm, "status"));
+    let is_fenced = || !lab.instance("vm1", GROUP).unwrap().fences.is_empty();
+    never(Duration::from_secs(165), "the master is drained", is_fenced);
+    until(LONG, "the roll-out goes on", is_fenced);
+    assert!(apply_with(vm, &file, &[]).status.success());
     lab.until_ready();
 }
