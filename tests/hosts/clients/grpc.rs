@@ -52,7 +52,7 @@ pub fn a_push_consumer_that_starts_while_a_host_is_off_reads_both_groups(lab: &m
 
 pub fn without_acting_slaves_the_drain_and_the_proxy_say_who_cannot_read(lab: &mut Lab) {
     assert!(lab.instance("vm1", "proxy").unwrap().warnings.is_empty());
-    let said = ok(lab.host("vm1"), "host drain vm2 --dry-run");
+    let said = crate::vm::text(&lab.host("vm1").exec(&["rocketmq-agent", "host", "drain", "vm2", "--dry-run"]));
     assert!(said.contains("gRPC PushConsumers that start while vm2 is off get no messages"), "{said}");
     lab.vm("vm2").power_off();
     lab.until_reason("vm1", "proxy", "no-assignment");
