@@ -235,15 +235,18 @@ fn divided(memory: Size, jvms: &[(Role, JvmSettings)], pops: bool) -> (Vec<Share
     (shares, TooLittleMemory { wanted, caches: Caches(caches), memory })
 }
 
-/// The timer wheel takes 37 MiB. Each thread that stores a message keeps 4 MiB: 18 for delay levels, 8 for timers, and 16 or
-/// more for sends and transactions (5.5.0 `MessageExtEncoder`). A timer thread that gets none delivers nothing, silently.
-const FOR_THREADS: Size = Size::mib(256);
+/// Each thread that stores a message keeps a buffer of maxMessageSize (5.5.0 `MessageExtEncoder`). Timers, delay levels, POP and
+/// transactions have about 90 such threads, and six more for each core. One that gets no buffer delivers nothing, silently.
+/// The rest is room for the timer wheel and the network.
+const BUFFERS: u64 = 256;
 
 /// Returns a share with enough direct memory for all threads of a small broker. It is only a limit, which few brokers reach.
 /// It counts neither in the host's sum nor in the fingerprint, so that a new agent refuses no host and restarts no broker.
 pub(super) fn with_room_for_threads(share: Share, role: Role, settings: &JvmSettings) -> Share {
+    let message = settings.config.get("maxMessageSize").and_then(|it| it.parse().ok()).unwrap_or_default();
+    let buffers = Size(Size::mib(4).0.max(message).saturating_mul(BUFFERS));
     match role.is_broker() && settings.direct_memory.is_none() {
-        true => Share { direct: share.direct.max(FOR_THREADS.plus(pool(role, settings))), ..share },
+        true => Share { direct: share.direct.max(buffers.plus(pool(role, settings))), ..share },
         false => share,
     }
 }
@@ -261,6 +264,14 @@ mod tests {
 
     fn shared(memory: Size, settings: &JvmSettings) -> Result<Vec<Share>, TooLittleMemory> {
         share(memory, &ROLES.map(|role| (role, settings.clone())), false)
+    }
+
+    #[test]
+    fn the_limit_of_direct_memory_grows_with_the_largest_message() {
+        let config = [("maxMessageSize".to_owned(), (16 << 20).to_string())].into();
+        let small = Share { heap: Size::mib(256), direct: Size::mib(384) };
+        let found = with_room_for_threads(small, Role::Master, &JvmSettings { config, ..JvmSettings::default() });
+        assert_eq!(found.direct, Size::mib(4096));
     }
 
     #[test]

@@ -273,7 +273,7 @@ mod tests {
             let host = desired(&topology, &place(&topology, None).unwrap(), &"vm1".parse().unwrap(), &facts);
             host.unwrap().instances.pop().unwrap().launch
         });
-        assert!(computed.arguments.contains(&"-XX:MaxDirectMemorySize=256m".to_owned()));
+        assert!(computed.arguments.contains(&"-XX:MaxDirectMemorySize=1024m".to_owned()));
         assert!(before.arguments.contains(&"-XX:MaxDirectMemorySize=128m".to_owned()));
         assert_eq!(computed.fingerprint, before.fingerprint);
     }

@@ -5,7 +5,7 @@ use crate::{
     cluster_file::{ClusterFile, JvmFile, problem::Problems},
     language::Text,
     rocketmq::timers::{FIRST_TO_RETRY, delay_levels},
-    vocabulary::Version,
+    vocabulary::{Size, Version},
 };
 
 const ID: &str = "ends-promise";
@@ -39,6 +39,14 @@ pub(super) fn judge(file: &ClusterFile, mode: Mode, version: Version, problems: 
                 );
                 let fix = text!("remove it; clients can use TLS without it", "去掉它；没有它客户端也能使用 TLS");
                 problems.warn(option.at, ID, format!("{}.java_options", layer.path), what, fix);
+            }
+            if let Some(it) = layer.direct_memory.as_ref().filter(|it| version.is_5() && it.value < Size::mib(1024)) {
+                let what = text!(
+                    "a broker can run out of buffers below 1G, and then silently delivers no timers or POP redeliveries",
+                    "低于 1G 时 broker 可能用完缓冲区，然后悄悄停止投递定时消息和 POP 重新投递"
+                );
+                let fix = text!("remove it, or raise it; it is only a limit", "去掉它或调大它；它只是一个上限");
+                problems.warn(it.at, ID, format!("{}.direct_memory", layer.path), what, fix);
             }
             for (key, it) in &layer.config {
                 if let Some(what) = ended(key, &it.value, mode.has_slaves() || mode.is_elected()) {

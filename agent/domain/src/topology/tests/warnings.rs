@@ -55,9 +55,12 @@ fn a_build_with_a_suffix_is_the_release_with_its_numbers() {
 
 #[test]
 fn a_retention_shorter_than_a_delay_ends_a_promise() {
-    for line in
-        ["config.fileReservedTime = 24", "config.messageDelayLevel = \"1s 7d\"", "config.forceVerifyPropCRC = true"]
-    {
+    for line in [
+        "config.fileReservedTime = 24",
+        "config.messageDelayLevel = \"1s 7d\"",
+        "config.forceVerifyPropCRC = true",
+        "direct_memory = \"384M\"",
+    ] {
         assert!(warned(&with(line)).contains(&"ends-promise"), "{line}");
     }
     for line in ["config.fileReservedTime = 48", "config = { fileReservedTime = 24, timerMaxDelaySec = 86400 }"] {
