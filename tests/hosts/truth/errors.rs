@@ -36,7 +36,6 @@ pub fn explain_names_the_cause_of_the_usual_mistakes(lab: &mut Lab) {
     assert_eq!(Vec::from_iter(found), Vec::from_iter(wanted.iter().map(|it| it.1)));
 }
 
-/// A broker notices free space up to 10 s later, and keeps its abort file if it stops before. So this claim is not the last one.
 pub fn explain_leads_from_a_refused_send_to_the_full_disk(lab: &mut Lab) {
     fill_to(lab.host("vm1"), 95);
     lab.until_reason("vm1", GROUP, "disk-full");

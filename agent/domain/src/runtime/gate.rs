@@ -16,6 +16,11 @@ use std::time::Duration;
 /// The time that load balancers get to leave a drained host. HAProxy's default is three checks, 2 s apart.
 const BALANCERS_FIRST: Duration = Duration::from_secs(10);
 
+/// How often a broker looks at its disk, unless it has another `cleanResourceInterval`. It refuses sends until it has seen the room.
+const DISK_CHECK: Duration = Duration::from_secs(10);
+/// That look also deletes up to ten files, 100 ms apart.
+const DELETIONS: Duration = Duration::from_secs(2);
+
 /// What a running process adds to the fences of its broker.conf and its report.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct Fencing {
@@ -28,6 +33,10 @@ pub(super) struct Gate {
     answered_at: Option<Duration>,
     drained_at: Option<Duration>,
     cut_off: CutOff,
+    /// The broker may still count its disk as full.
+    was_disk_full: bool,
+    /// Since when that disk has had room.
+    room_at: Option<Duration>,
     /// `None` leaves the process as it is.
     wanted: Option<Fences>,
     /// The reasons in its last report, or in the file that it starts from.
@@ -54,7 +63,8 @@ impl Gate {
         let is_cut_off =
             self.cut_off.look(facts.now, facts.expected, facts.broker, facts.is_in_minority) || facts.is_unheard;
         let process = Process::of(facts.expected, facts.broker, answers_for, is_cut_off);
-        let wanted = self.wanted.insert(fence::reasons(facts.instance, facts.fences, process));
+        let of_host = fence::Facts { is_disk_full: self.is_disk_full(facts), ..facts.fences };
+        let wanted = self.wanted.insert(fence::reasons(facts.instance, of_host, process));
         self.drained_at = wanted.contains(&Fence::HostDrain).then(|| self.drained_at.unwrap_or(facts.now));
 
         let has = permission_in(facts.config);
@@ -65,6 +75,14 @@ impl Gate {
         self.shown.extend(&*wanted);
         let shown = Shown { fences: self.shown.clone(), is_lifting, is_by_hand: !permission::writes(unfenced) };
         Some(Fencing { process, shown })
+    }
+
+    fn is_disk_full(&mut self, facts: &Facts<'_>) -> bool {
+        let own = facts.config.get("cleanResourceInterval").and_then(|it| it.parse::<u32>().ok());
+        let delay = own.map_or(DISK_CHECK, |it| Duration::from_millis(it.into())) + DELETIONS;
+        self.room_at = (!facts.fences.is_disk_full).then(|| self.room_at.unwrap_or(facts.now));
+        self.was_disk_full = self.room_at.is_none_or(|at| self.was_disk_full && facts.now < at + delay);
+        self.was_disk_full
     }
 
     pub fn plan(&self, facts: &Facts<'_>, config: &Config) -> Vec<Action> {
