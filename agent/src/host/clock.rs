@@ -23,6 +23,14 @@ pub fn in_words(at: Timestamp) -> String {
     httpdate::fmt_http_date(at.into())
 }
 
+/// Returns the id of the host's current boot.
+///
+/// # Errors
+/// /proc cannot be read.
+pub fn boot_id() -> std::io::Result<String> {
+    Ok(std::fs::read_to_string("/proc/sys/kernel/random/boot_id")?.trim().to_owned())
+}
+
 #[cfg(test)]
 #[allow(clippy::unwrap_used)]
 mod tests {

@@ -1,6 +1,7 @@
 //! Reads facts about processes from /proc, such as their start time and open files. Without root, other users' open
 //! files are not visible.
 
+pub use crate::host::clock::boot_id;
 use crate::host::untrusted::paths;
 use rocketmq_agent_domain::{
     health::hang::Activity,
@@ -68,14 +69,6 @@ impl Identity {
 pub fn boot() -> io::Result<Boot> {
     // An unprivileged account may not be allowed to read the start time of the first process.
     Ok(Boot { id: boot_id()?, first_process: start_ticks(1).ok().flatten() })
-}
-
-/// Returns the id of the host's current boot.
-///
-/// # Errors
-/// /proc cannot be read.
-pub fn boot_id() -> io::Result<String> {
-    Ok(fs::read_to_string("/proc/sys/kernel/random/boot_id")?.trim().to_owned())
 }
 
 /// Returns a process's start time in ticks. `None` if there is no such process, or if it is a zombie.

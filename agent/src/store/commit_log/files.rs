@@ -271,7 +271,7 @@ impl Files {
     /// A file cannot be read.
     pub fn end(&self) -> Result<u64, LogError> {
         for (start, _) in self.files.iter().rev() {
-            let end = self.walk(*start, u64::MAX)?;
+            let end = self.walk(self.proofs().rest(*start, self.stamp(*start)), u64::MAX)?;
             if end > *start || Some(*start) == self.min() {
                 return Ok(end);
             }

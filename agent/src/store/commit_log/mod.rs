@@ -8,6 +8,7 @@ mod fill;
 mod fork;
 mod history;
 mod mend;
+mod proofs;
 mod survey;
 #[cfg(test)]
 #[allow(clippy::unwrap_used, clippy::panic)]

@@ -235,8 +235,16 @@ impl Files {
     pub fn flaws_at_start(&self, bounds: Bounds) -> Result<Vec<(Flaw, bool)>, LogError> {
         let (size, end) = (self.full_size(bounds), self.span(bounds).end);
         let (mut flaws, mut newest, mut read_from) = (Vec::new(), Timestamp::default(), end);
+        let (turn, mut proofs) = (self.turn_to_check(), self.proofs());
         for (count, (start, _)) in self.files.iter().rev().enumerate() {
-            newest = newest.max(self.check(*start..start + size, bounds, &mut flaws)?);
+            let (stamp, known) = (self.stamp(*start), flaws.len());
+            let from = proofs.rest(*start, stamp);
+            let cursor = self.check(from..start + size, bounds, &mut flaws)?;
+            let last_whole = flaws.get(known).map_or(cursor.before, |first| first.before);
+            if let Some((until, _)) = last_whole.filter(|_| from == *start) {
+                proofs.add(*start, stamp, until);
+            }
+            newest = newest.max(cursor.time());
             read_from = *start;
             let first = frame(&self.at(*start)?, *start).stored_at();
             let is_old = first.is_some_and(|first| newest.since(first) > RECOVERED);
@@ -244,6 +252,7 @@ impl Files {
                 break;
             }
         }
+        proofs.write(turn);
         for gap in self.gaps(bounds) {
             let start = self.start_of(gap).unwrap_or(gap);
             if start < read_from {
@@ -261,8 +270,8 @@ impl Files {
         judged.collect()
     }
 
-    /// Adds the flaws of a range. Returns the time of its last message.
-    fn check(&self, range: Range<u64>, bounds: Bounds, flaws: &mut Vec<Flaw>) -> Result<Timestamp, LogError> {
+    /// Adds the flaws of a range. Returns the cursor at its end.
+    fn check(&self, range: Range<u64>, bounds: Bounds, flaws: &mut Vec<Flaw>) -> Result<Cursor, LogError> {
         let mut cursor = Cursor::new(range.start);
         while cursor.at < range.end {
             let stretch = self.survey(cursor, bounds)?;
@@ -272,7 +281,7 @@ impl Files {
                 break;
             }
         }
-        Ok(cursor.time())
+        Ok(cursor)
     }
 
     /// Returns whether damage is recent, and has a page that ends in zeros.
