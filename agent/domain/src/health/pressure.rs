@@ -1,12 +1,9 @@
 //! The rules for a broker that handles requests more slowly than they arrive. From these limits on it refuses them, and
 //! its clients see `broker busy` (4.7.0-5.5.0: `BrokerFastFailure`, `DefaultMessageStore.isOSPageCacheBusy`).
 
-use super::{Findings, facts::Runtime, finding};
-use crate::rocketmq::online::OnlineKey;
+use super::{Findings, busy::Limits, facts::Runtime, finding};
 use std::{collections::BTreeMap, time::Duration};
 
-/// A broker refuses a send that has waited this long, unless it has another waitTimeMillsInSendQueue.
-const SEND_WAIT: Duration = Duration::from_millis(200);
 /// A broker refuses a pull that has waited this long (waitTimeMillsInPullQueue).
 const PULL_WAIT: Duration = Duration::from_secs(5);
 /// A broker refuses all sends while storing one message takes this long (osPageCacheBusyTimeOutMills).
@@ -29,8 +26,7 @@ pub(super) fn judge_pressure(runtime: &Runtime, config: Option<&BTreeMap<String,
         let (ms, limit) = (lock.as_millis(), STORE.as_millis());
         findings.warnings.push(finding::PAGE_CACHE_BUSY.with(&[("ms", &ms), ("limit", &limit)]));
     }
-    let own = config.and_then(|it| it.get(OnlineKey::WaitTimeMillsInSendQueue.name())?.parse().ok());
-    let send_limit = own.map_or(SEND_WAIT, Duration::from_millis);
+    let send_limit = Limits::of(config.unwrap_or(&BTreeMap::new())).wait;
     for (word, wait, limit) in [("send", runtime.send_wait, send_limit), ("pull", runtime.pull_wait, PULL_WAIT)] {
         if let Some(wait) = wait.filter(|wait| *wait >= limit) {
             let (ms, limit) = (wait.as_millis(), limit.as_millis());
