@@ -133,6 +133,10 @@ impl<'l> Run<'l> {
         outcome.is_ok()
     }
 
+    pub fn note_failed_step(&self) {
+        self.recorder.note("STUCK the lab could not carry out a step");
+    }
+
     /// A client keeps a route for 30 s. If that lacks a master, the row of a single fault would show the cost of two.
     fn until_route_is_whole(&mut self) {
         self.clients.ledger().route.clear();

@@ -34,6 +34,7 @@ use std::{
     env,
     fs::{self, File},
     io::Write,
+    panic::{AssertUnwindSafe, catch_unwind},
     path::{Path, PathBuf},
     process::{Command, ExitCode},
     time::{Duration, Instant},
@@ -129,7 +130,11 @@ impl Campaign {
                 break;
             }
             println!("episode {number}, after {} s", began.elapsed().as_secs());
-            is_whole = run.episode(steps);
+            // A step that the lab cannot carry out fails the run, but must not cost its history.
+            is_whole = catch_unwind(AssertUnwindSafe(|| run.episode(steps))).unwrap_or_else(|_| {
+                run.note_failed_step();
+                false
+            });
             done.0.push(steps.clone());
         }
         let text = run.finish(is_whole);

@@ -34,6 +34,8 @@ fn may_publish(name: &str) -> UserRights {
 
 pub fn admit(lab: &Lab, host: &str, name: &str) {
     let broker = lab.broker(host, GROUP);
+    // The lab may still have a connection from before a power loss.
+    until(LONG, "the member answers", || lab.wait(broker.config()).is_ok());
     lab.wait(broker.create_user(&user(name, false))).unwrap();
     lab.wait(broker.grant(&may_publish(name))).unwrap();
 }
