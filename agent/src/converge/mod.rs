@@ -159,6 +159,7 @@ impl Jvm {
             metadata::run(beside()),
             metadata::heirs::run(beside()),
             metadata::offsets::run(beside()),
+            metadata::outdated_topics::run(beside()),
             reserve::for_log(self.clone()),
             reserve::for_queues(self.clone())
         );

@@ -36,12 +36,12 @@ pub struct Entry {
 
 impl Entry {
     /// Parses the bytes of one message.
-    pub(super) fn parse(number: u64, bytes: Vec<u8>) -> Option<Self> {
+    pub fn parse(number: u64, bytes: Vec<u8>) -> Option<Self> {
         let bytes = Bytes::from(bytes);
         Some(Self { number, message: StoredMessage::read(&mut bytes.clone())?, bytes })
     }
 
-    pub(super) fn record(&self) -> Record<'_> {
+    pub fn record(&self) -> Record<'_> {
         let it = &self.message;
         Record {
             topic: &it.topic,

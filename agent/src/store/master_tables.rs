@@ -144,7 +144,7 @@ fn holds(path: &Path, content: &[u8]) -> bool {
 }
 
 /// Adds the last known entries of the master to a promoted slave's own files. Call this before the slave starts.
-/// Existing topics, groups and offsets stay. Offsets beyond the end of their queue are reduced, because consumers would
+/// Existing ones stay, unless a topic has fewer queues. Offsets beyond the end of their queue are reduced, because consumers would
 /// skip the messages stored there next.
 ///
 /// # Errors
@@ -185,7 +185,9 @@ fn merge(table: &Table, path: &Path, of_master: Option<Value>, queues: &Path) ->
         }
         ("delayOffset.json", ..) => {}
         (_, Some(own), Some(other)) => {
-            let missing: Vec<_> = other.iter().filter(|(name, _)| !own.contains_key(*name)).collect();
+            let queues = |entry: &Value| entry["readQueueNums"].as_u64();
+            let missing: Vec<_> =
+                other.iter().filter(|(name, entry)| own.get(*name).map(queues) < Some(queues(entry))).collect();
             own.extend(missing.into_iter().map(|(name, entry)| (name.clone(), entry.clone())));
         }
         _ => {}
@@ -268,6 +270,14 @@ mod tests {
         let table = TABLES.iter().find(|table| table.file == file).unwrap();
         merge(table, &path, Some(serde_json::from_str(of_master).unwrap()), dir.path()).unwrap();
         fs::read_to_string(path).unwrap()
+    }
+
+    #[test]
+    fn queues_of_the_last_minute_are_there_after_a_promotion() {
+        let [narrow, wide] =
+            [1, 8].map(|count| format!(r#"{{"topicConfigTable":{{"A":{{"readQueueNums":{count}}}}}}}"#));
+        assert_eq!(merged("topics.json", Some(&narrow), &wide), wide);
+        assert_eq!(merged("topics.json", Some(&wide), &narrow), wide);
     }
 
     #[test]

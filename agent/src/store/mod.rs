@@ -11,6 +11,7 @@ pub mod divergence;
 mod dledger_queues;
 pub mod elected;
 pub mod exported;
+pub mod first_topics;
 pub mod lost_tables;
 pub mod mark;
 pub mod master_tables;

@@ -3,7 +3,7 @@
 use super::{
     checkpoint,
     commit_log::{Bounds, Files, LogError},
-    dledger_queues, elected, timers,
+    dledger_queues, elected, first_topics, timers,
 };
 use crate::host::{accounts::Account, unprivileged, untrusted};
 use rocketmq_agent_domain::scrub::{Kind, lost};
@@ -15,6 +15,9 @@ pub fn prepare(store: &Path, commit_log: &Path, owner: Option<Account>) {
     let prepared = unprivileged::run(owner, || {
         if let Err(error) = elected::cover_log(store, commit_log) {
             tracing::warn!("cannot check the epochs of {}: {error:#}", store.display());
+        }
+        if let Err(error) = first_topics::keep(store) {
+            tracing::warn!("cannot keep the topics of {}: {:#}", store.display(), anyhow::Error::from(error));
         }
         let prepared = prepare_files(store, commit_log);
         flush_if_unclean(store, commit_log).and(prepared)

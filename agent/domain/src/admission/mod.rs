@@ -9,6 +9,7 @@ pub mod branch;
 pub mod elected;
 pub mod finding;
 pub mod offsets;
+pub mod outdated_topics;
 pub mod queues;
 pub mod rewind;
 pub mod room;

@@ -5,6 +5,7 @@ pub(super) mod former_masters;
 pub(super) mod heirs;
 pub mod new_masters;
 pub(super) mod offsets;
+pub(super) mod outdated_topics;
 
 use super::Jvm;
 use crate::rocketmq::remoting::Broker;

@@ -101,7 +101,7 @@ impl Queue {
         Ok(low)
     }
 
-    fn span(&mut self, window: &Range<u64>) -> Result<Span, LogError> {
+    pub fn span(&mut self, window: &Range<u64>) -> Result<Span, LogError> {
         let first = self.offset_at(self.start(), window.start)?;
         let lacks_head = first > 0 && self.entry(first - 1)? == Entry::Filler;
         let (head, end) = (self.entry(first)?.message(), self.offset_at(first, window.end)?);
@@ -123,11 +123,16 @@ pub fn topics(store: &Path) -> Result<Vec<String>, LogError> {
     Ok(all)
 }
 
+/// Returns the queues that a topic has files for.
+pub fn ids(store: &Path, topic: &str) -> Result<Vec<u32>, LogError> {
+    Ok(names(&folder(store, topic, 0)?.with_file_name(""))?.iter().filter_map(|name| name.parse().ok()).collect())
+}
+
 /// Returns the span of each queue of these topics within a part of the log.
 pub fn survey(store: &Path, topics: &[String], window: &Range<u64>) -> Result<Survey, LogError> {
     let of_topic = |topic: &String| {
-        let ids = names(&folder(store, topic, 0)?.with_file_name(""))?.into_iter().filter_map(|name| name.parse().ok());
-        let spans = ids.map(|queue| Ok((queue, Queue::open(store, topic, queue)?.span(window)?)));
+        let spans =
+            ids(store, topic)?.into_iter().map(|queue| Ok((queue, Queue::open(store, topic, queue)?.span(window)?)));
         Ok((topic.clone(), spans.collect::<Result<_, LogError>>()?))
     };
     topics.iter().map(of_topic).collect()

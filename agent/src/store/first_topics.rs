@@ -1,0 +1,49 @@
+//! The table of topics that a broker has started with. The broker soon dates its own anew, so a copy stays until the agent has
+//! compared it with the log. Call everything here as the store's account.
+
+use crate::{
+    host::{files, untrusted},
+    rocketmq::{
+        remoting::{self, TopicConfig},
+        tables::LONGEST,
+    },
+};
+use rocketmq_agent_domain::vocabulary::Timestamp;
+use serde::Deserialize;
+use std::{collections::BTreeMap, fs, io, path::Path};
+
+const COPY: &str = "config/topics.json.at-start";
+
+#[derive(Debug, Deserialize)]
+#[serde(rename_all = "camelCase")]
+pub struct Table {
+    pub data_version: Version,
+    pub topic_config_table: BTreeMap<String, TopicConfig>,
+}
+
+#[derive(Debug, Deserialize)]
+pub struct Version {
+    /// The time of the last change. A slave copies it with the table.
+    pub timestamp: Timestamp,
+}
+
+/// Copies the file that the broker will read, unless an earlier copy still waits.
+pub(super) fn keep(store: &Path) -> Result<(), files::FileError> {
+    let mut texts = ["config/topics.json", "config/topics.json.bak"]
+        .into_iter()
+        .filter_map(|it| untrusted::read(&store.join(it), LONGEST).ok());
+    match texts.find(|it| remoting::from_json::<Table>(it).is_ok()) {
+        Some(text) if read(store).is_none() => files::write_file(&store.join(COPY), &text, 0o640, None),
+        _ => Ok(()),
+    }
+}
+
+pub fn read(store: &Path) -> Option<Table> {
+    remoting::from_json(&untrusted::read(&store.join(COPY), LONGEST).ok()?).ok()
+}
+
+/// # Errors
+/// The copy cannot be removed.
+pub fn remove(store: &Path) -> io::Result<()> {
+    untrusted::if_there(fs::remove_file(store.join(COPY))).map(drop)
+}
