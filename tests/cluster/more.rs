@@ -263,6 +263,11 @@ pub fn more() -> Vec<Suite<Lab>> {
             claims: claims![Lab: timers::a_delay_level_without_heap_is_reported_and_runs_with_more],
         },
         Suite {
+            name: "redeliveries",
+            lab: timers::pop_lab,
+            claims: claims![Lab: claims::it_starts_and_registers, timers::too_little_memory_for_redeliveries_is_reported_and_the_default_has_enough],
+        },
+        Suite {
             name: "timers",
             lab: timers::lab,
             claims: claims![Lab:

@@ -9,6 +9,7 @@ use rocketmq_agent_domain::vocabulary::Role;
 use std::fs;
 
 const TOO_LITTLE: &str = "direct_memory = \"112M\"\n";
+const FOR_TIMERS: &str = "direct_memory = \"128M\"\n";
 
 pub fn lab() -> Lab {
     let lab = Lab::new(41, "5.5.0", "single", 1, TOO_LITTLE);
@@ -32,6 +33,39 @@ pub fn a_timer_without_memory_is_reported_and_runs_with_the_default(lab: &mut La
     assert!(run(lab, "vm1", &["restart", "broker-a", "--now"]).0);
     lab.until_ready();
     lab.receive_all("Timed", "Timers", &[stuck, send("timely")].concat());
+}
+
+pub fn pop_lab() -> Lab {
+    let lab = lab();
+    fs::write(lab.cluster_file(), fs::read_to_string(lab.cluster_file()).unwrap().replace(TOO_LITTLE, FOR_TIMERS))
+        .unwrap();
+    lab
+}
+
+/// The timer's threads get their memory first. Those of the delay levels then take theirs, before a redelivery is due.
+fn pop_beside_other_threads(lab: &Lab, topic: &str) {
+    let flood = |property: &str, count| {
+        let sender = Sender::start_with_properties(lab, "Timed", "flood", 50, property);
+        sender.until_sent(count);
+        sender.stop();
+    };
+    flood("TIMER_DELAY_SEC=1", 300);
+    lab.send_with(topic, "popped", 20, "kind=plain");
+    lab.pop(lab.broker("vm1", "broker-a").address(), topic, &["unacknowledged"]);
+    flood("DELAY=1", 1000);
+}
+
+pub fn too_little_memory_for_redeliveries_is_reported_and_the_default_has_enough(lab: &mut Lab) {
+    ["Timed", "Dropped", "Kept"].into_iter().for_each(|topic| lab.create_topic(topic));
+    pop_beside_other_threads(lab, "Dropped");
+    // As after an upgrade of the agent, only the process has the low limit.
+    with_file(lab, &fs::read_to_string(lab.cluster_file()).unwrap().replace(FOR_TIMERS, ""));
+    println!("  {}", lab.until_reason("vm1", "broker-a", "pop-memory-low"));
+    assert!(run(lab, "vm1", &["restart", "broker-a", "--now"]).0);
+    lab.until_ready();
+    pop_beside_other_threads(lab, "Kept");
+    lab.pop(lab.broker("vm1", "broker-a").address(), "Kept", &[]);
+    assert!(lab.instance("vm1", "broker-a").unwrap().warnings.iter().all(|it| it.id != "pop-memory-low"));
 }
 
 pub fn dledger_lab() -> Lab {

@@ -226,6 +226,7 @@ async fn openapi_describes_exactly_the_fields_that_are_served() {
     report.config.notify_failures = report.instances[1].reasons.clone();
     report.instances[1].backlogs = report.instances[2].backlogs.clone();
     report.instances[1].resynced_at = Some(Timestamp(1));
+    report.instances[1].timers_delivered_before = Some(Timestamp(1));
     report.config.config_hosts.insert(report.host.clone());
     report.config.lacks_vote = true;
     report.blocked = vec![Blocked { instance: None, cause: cause("id", "what", "fix") }];

@@ -66,6 +66,7 @@ pub fn instance(instance: &str, role: Role, address: &str) -> InstanceReport {
         no_history_before: None,
         missing_history: None,
         in_sync_at: None,
+        timers_delivered_before: None,
         resynced_at: None,
         timeline: None,
         sync_lowered: None,

@@ -59,3 +59,15 @@ pub fn make_jar(dir: &Path, jar: &Path) {
 pub fn sha256(file: &Path) -> String {
     Sha256::digest(fs::read(file).unwrap()).iter().map(|byte| format!("{byte:02x}")).collect()
 }
+
+impl super::RunningCluster {
+    /// Runs the official POP consumer until it has 20 messages.
+    pub fn pop(&self, master: &str, topic: &str, how: &[&str]) {
+        let mut java = Command::new("java");
+        java.args(["-Xmx128m", "-XX:TieredStopAtLevel=1", &format!("-Duser.home={}", self.dir.display()), "-cp"]);
+        java.arg(made(&format!("client-{}/lib", self.version)).join("*"))
+            .arg(super::root().join("tests/java/Pop.java"));
+        let said = java.args([&self.namesrv_list(), master, topic, "Popper", "20"]).args(how).output().unwrap();
+        assert!(said.status.success(), "{said:?}");
+    }
+}

@@ -4,13 +4,12 @@ use super::Jvm;
 use crate::{
     host::clock,
     resend::orphans,
-    rocketmq::{backlog::TIMER, remoting::Broker},
-    store::notes::Note,
+    rocketmq::{backlog::TIMER, heir::roll_window, remoting::Broker},
 };
 use anyhow::Context;
 use rocketmq_agent_domain::{
     desired::{Instance, launch::StoreIdentity},
-    resend::{Orphans, finding::TIMERS_OWED},
+    resend::{Deliveries, Orphans, finding::TIMERS_OWED},
     vocabulary::{Role, Timestamp},
 };
 use std::{
@@ -22,16 +21,13 @@ use tracing::warn;
 
 /// Longer than a master waits for its slave or its disk.
 const TIMEOUT: Duration = Duration::from_secs(15);
-/// How often the note is written. A timer that fell due since then can come twice after a change of master.
-const NOTED_EVERY: Duration = Duration::from_secs(600);
+/// How often a master renews its note. A timer that fell due since then can come twice after a change of master.
+const NOTED_EVERY: Duration = Duration::from_secs(300);
+/// How often a slave asks for it.
+const ASKED_EVERY: Duration = Duration::from_secs(60);
 /// The pause after a failure. A search may have read much.
 const AGAIN: Duration = Duration::from_secs(20);
 const STEP: Duration = Duration::from_secs(1);
-
-/// Returns the note of the time before which all timers of a group were delivered.
-fn note(instance: &Instance) -> Note<Timestamp> {
-    Note::new(&instance.launch.directory, "timers-delivered")
-}
 
 /// What a master still owes its consumers.
 #[derive(Default)]
@@ -43,7 +39,7 @@ struct Debt {
 }
 
 pub(super) async fn run(mut jvm: Jvm) {
-    let (mut debt, mut noted) = (Debt::default(), None::<Instant>);
+    let (mut debt, mut renewal) = (Debt::default(), None::<(Instant, bool)>);
     while let Some(goal) = jvm.round().await {
         let has_wheel = |it: &&Instance| it.version.is_5() && it.broker.as_ref().is_some_and(|it| it.has_timer_wheel());
         let Some(instance) = goal.desired.instance(&jvm.name).filter(has_wheel) else { continue };
@@ -61,15 +57,31 @@ pub(super) async fn run(mut jvm: Jvm) {
             }
             sleep(AGAIN).await;
         }
-        let behind = jvm.facts().and_then(|facts| facts.runtime.known()?.timer_behind);
-        let is_due = (follows || debt.is_paid()) && noted.is_none_or(|at| at.elapsed() >= NOTED_EVERY);
-        if let Some(behind) = behind.filter(|_| is_due) {
-            // The probe's figure may be a round old. An earlier note only costs duplicates, so a failure does no harm.
-            let _ =
-                note(instance).write(&Timestamp(clock::now().0.saturating_sub((behind + TIMEOUT).as_millis() as u64)));
-            noted = Some(Instant::now());
+        let is_due = renewal.is_none_or(|(at, followed)| followed != follows || Instant::now() >= at);
+        if is_due && (follows || debt.is_paid()) {
+            let pause = renew(&jvm, instance, follows)
+                .await
+                .map_or(AGAIN, |()| if follows { ASKED_EVERY } else { NOTED_EVERY });
+            renewal = Some((Instant::now() + pause, follows));
         }
     }
+}
+
+/// Writes how far the group has delivered. Returns `None` if that is unknown, or cannot be written.
+async fn renew(jvm: &Jvm, instance: &Instance, follows: bool) -> Option<()> {
+    let note = orphans::deliveries(&instance.launch);
+    let own = note.read().ok().flatten();
+    let deliveries = if follows {
+        let hosts = jvm.inputs.peers.others().await;
+        let members = hosts.values().filter_map(|it| it.known()).flat_map(|it| &it.instances);
+        let of_master = members.filter(|it| it.instance == jvm.name).filter_map(|it| it.timers_delivered_before).max();
+        Deliveries::of_slave(own, of_master)?
+    } else {
+        // The probe's figure may be a round old.
+        let behind = jvm.facts()?.runtime.known()?.timer_behind? + TIMEOUT;
+        Deliveries { before: Timestamp(clock::now().0.saturating_sub(behind.as_millis() as u64)), has_followed: false }
+    };
+    (own == Some(deliveries) || note.write(&deliveries).is_ok()).then_some(())
 }
 
 impl Debt {
@@ -96,7 +108,13 @@ impl Debt {
             return Ok(owed.remove()?);
         }
         let topics = Vec::from_iter(done.topics.iter().map(|it| it.as_str())).join(", ");
-        owed.write(&(jvm.pid, TIMERS_OWED.with(&[("count", &lost.len()), ("topics", &topics)])))?;
+        let cause = (jvm.pid, TIMERS_OWED.with(&[("count", &lost.len()), ("topics", &topics)]));
+        if owed.read().ok().flatten().as_ref() != Some(&cause) {
+            owed.write(&cause)?;
+            // Its slave must learn of the debt, also if nothing was noted before.
+            let note = orphans::deliveries(&instance.launch);
+            note.write(&note.read().ok().flatten().unwrap_or_default())?;
+        }
         anyhow::bail!("it cannot take some of them now: {:?}", done.kept)
     }
 }
@@ -123,8 +141,9 @@ async fn search(
     sleep(STEP).await;
     anyhow::ensure!(jvm.is_reported(|it| it.role == Role::Master), "it is no longer the master");
     // Without the note, no timer is known to have been delivered.
-    let delivered = note(instance).read().ok().flatten().unwrap_or_default().min(passed);
-    orphans::find(Orphans::new(delivered, passed), store, jvm.inputs.account).await
+    let deliveries = orphans::deliveries(&instance.launch).read().ok().flatten().unwrap_or_default();
+    let window = roll_window(&master.config().await?).context("it reports no roll window")?;
+    orphans::find(Orphans::new(deliveries, passed, window), store, jvm.inputs.account).await
 }
 
 /// Returns a time that the timer has reached, and how many messages it has not indexed.

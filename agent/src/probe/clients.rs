@@ -1,15 +1,15 @@
 //! Watches what the clients of this host's brokers get: backlogs, routes and refusals. Each watch has its own pace and its
 //! own connections, so none delays the probe's rounds.
 
-use super::{busy, consumers, spin, topic_routes};
+use super::{buffers, busy, consumers, spin, topic_routes};
 use rocketmq_agent_domain::{
     desired::Desired,
     health::{
         consumers::{Backlog, warnings},
-        finding::{BROKER_SPINS, MASTER_UNREACHABLE},
+        finding::{BROKER_SPINS, MASTER_UNREACHABLE, POP_MEMORY_LOW},
         report::{HostReport, InstanceReport},
     },
-    vocabulary::{Cause, InstanceName, Role},
+    vocabulary::{Cause, InstanceName, Role, Size},
 };
 use std::{collections::BTreeMap, sync::Arc, time::Duration};
 use tokio::{sync::watch, time::sleep};
@@ -22,6 +22,8 @@ pub struct Clients {
     pub(super) topics: BTreeMap<InstanceName, Vec<Cause>>,
     pub(super) refusals: BTreeMap<InstanceName, Cause>,
     pub(super) spinners: Vec<InstanceName>,
+    /// The limits of direct memory that are too low, by pid.
+    pub(super) low_limits: BTreeMap<u32, Size>,
 }
 
 /// What each watch reads and writes.
@@ -50,6 +52,7 @@ pub fn spawn(
     tokio::spawn(consumers::run(post.clone()));
     tokio::spawn(topic_routes::run(post.clone()));
     tokio::spawn(spin::run(post.clone()));
+    tokio::spawn(buffers::run(post.clone()));
     tokio::spawn(busy::run(post));
     seen
 }
@@ -69,6 +72,8 @@ impl Clients {
         for it in report.instances.iter_mut().filter(|it| has_clients(it)) {
             it.backlogs = self.backlogs.get(&it.instance).cloned().unwrap_or_default();
             it.warnings.extend(warnings(&it.backlogs));
+            let limit = it.pid.and_then(|pid| self.low_limits.get(&pid));
+            it.warnings.extend(limit.map(|limit| POP_MEMORY_LOW.with(&[("limit", limit), ("instance", &it.instance)])));
             let topics = self.topics.get(&it.instance).into_iter().flatten();
             it.warnings.extend(topics.chain(self.refusals.get(&it.instance)).cloned());
         }

@@ -2,6 +2,7 @@
 //! Publishes [`Services`], where each fact names the process that it is about.
 
 mod answers;
+mod buffers;
 mod busy;
 pub mod clients;
 mod consumers;

@@ -46,6 +46,7 @@ pub(super) fn tell(
     if matches!(report.role, Role::Slave | Role::Member) {
         report.resynced_at = mark::resync(&instance.launch).read().ok().flatten();
     }
+    report.timers_delivered_before = orphans::deliveries(&instance.launch).read().ok().flatten().map(|it| it.before);
     let name = &report.instance;
     report.warnings.extend(instance.warnings.iter().cloned());
     report.warnings.extend(scrub::warnings(&instance.launch));

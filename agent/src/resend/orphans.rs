@@ -13,7 +13,7 @@ use crate::{
 };
 use rocketmq_agent_domain::{
     desired::launch::{Launch, StoreIdentity},
-    resend::{Orphans, Progress, revival},
+    resend::{Deliveries, Orphans, Progress, revival},
     vocabulary::Cause,
 };
 use std::ops::Range;
@@ -21,6 +21,10 @@ use std::ops::Range;
 /// Returns the note of the timers that a master cannot take, with its pid.
 pub fn owed(launch: &Launch) -> Note<(u32, Cause)> {
     Note::new(&launch.directory, "timers-owed")
+}
+
+pub fn deliveries(launch: &Launch) -> Note<Deliveries> {
+    Note::new(&launch.directory, "timers-delivered")
 }
 
 /// Searches a master's store. Returns where its commit log has the lost timers.

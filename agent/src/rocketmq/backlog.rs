@@ -17,7 +17,7 @@ pub const TIMER: &str = "rmq_sys_wheel_timer";
 const HALF: &str = "RMQ_SYS_TRANS_HALF_TOPIC";
 pub(super) const RETRY: &str = "%RETRY%";
 /// The start of the topic in which POP's checkpoints and acknowledgements arrive when they are due (`PopAckConstants`, 5.5.0).
-pub(super) const REVIVE: &str = "rmq_sys_REVIVE_LOG_";
+pub const REVIVE: &str = "rmq_sys_REVIVE_LOG_";
 
 /// Returns whether [`of`] counts a topic that also has consumer offsets.
 pub fn counts(topic: &str) -> bool {

@@ -163,13 +163,18 @@ pub async fn missing(
     Ok(in_words(awaited(master, found).await))
 }
 
+/// Returns the longest time for which a timer waits in one slot.
+pub fn roll_window(config: &std::collections::BTreeMap<String, String>) -> Option<Duration> {
+    let number = |key: &str| config.get(key)?.parse::<u64>().ok();
+    Some(Duration::from_millis(number("timerRollWindowSlot")?.saturating_mul(number("timerPrecisionMs")?)))
+}
+
 /// A broker stores a pending timer again after each roll window, so only messages of that time can be pending.
 async fn may_lack_timers(master: &Broker, heir: &Broker) -> Result<bool, RemotingError> {
     let (config, of_heir) = (master.config().await?, heir.runtime_info().await?);
     let number = |value: Option<&String>| value?.parse::<u64>().ok();
-    let window = number(config.get("timerRollWindowSlot")).zip(number(config.get("timerPrecisionMs")));
     let age = number(of_heir.raw.get("earliestMessageTimeStamp")).map(|first| clock::now().0.saturating_sub(first));
-    let has_window = window.zip(age).is_some_and(|((slots, each), age)| age > slots.saturating_mul(each));
+    let has_window = roll_window(&config).zip(age).is_some_and(|(window, age)| Duration::from_millis(age) > window);
     Ok(!has_window && backlog::timers(&master.runtime_info().await?) > 0)
 }
 

@@ -8,14 +8,11 @@ use crate::{
     lab::Lab,
     members::never,
     operations::ok,
-    real::{LONG, made, root, until},
-    vm::{self, DATA},
+    real::{LONG, until},
+    vm::DATA,
 };
 use rocketmq_agent::rocketmq::remoting::{OutgoingMessage, Perm, SendStatus, TopicConfig};
-use std::{
-    process::Command,
-    time::{Duration, Instant},
-};
+use std::time::{Duration, Instant};
 
 /// `timerRollWindowSlot` in seconds, in place of 48 hours.
 pub const WINDOW: u64 = 300;
@@ -36,14 +33,8 @@ fn delivered(lab: &Lab, topic: &str) -> i64 {
     lab.wait(master(lab, GROUP).max_offset(topic, 0)).unwrap()
 }
 
-/// Runs the official POP consumer until it has 20 messages.
 fn pop(lab: &Lab, topic: &str, how: &[&str]) {
-    let mut java = Command::new("java");
-    java.args(["-Xmx128m", "-XX:TieredStopAtLevel=1", &format!("-Duser.home={}", lab.dir.display()), "-cp"]);
-    java.arg(made(&format!("client-{}/lib", lab.version)).join("*")).arg(root().join("tests/java/Pop.java"));
-    let said = java.args([&lab.namesrv_list(), master(lab, GROUP).address(), topic, "Popper", "20"]).args(how).output();
-    let said = said.unwrap();
-    assert!(said.status.success(), "{}", vm::text(&said));
+    lab.pop(master(lab, GROUP).address(), topic, how);
 }
 
 pub fn what_falls_due_on_a_full_disk_arrives_when_it_has_room(lab: &mut Lab) {
@@ -59,6 +50,9 @@ pub fn what_falls_due_on_a_full_disk_arrives_when_it_has_room(lab: &mut Lab) {
     vm.ok(&["truncate", "--size", "-100M", &format!("/{DATA}/ballast")]);
     never(Duration::from_secs(25), "it is ready at 88 %", || lab.instance(vm.name, GROUP).unwrap().is_ready());
     vm.ok(&["rm", &format!("/{DATA}/ballast")]);
+    until(LONG, "the fence ends", || lab.instance(vm.name, GROUP).unwrap().fences.is_empty());
+    let first = lab.wait(master(lab, GROUP).send(OutgoingMessage::new("Due", 0, "first")));
+    assert_eq!(first.unwrap().status, SendStatus::SendOk);
     lab.until_ready();
     lab.receive_all("Due", "DueReader", &due.concat());
     pop(lab, "Popped", &[]);
@@ -77,19 +71,24 @@ fn through_two_switchovers(lab: &Lab, before: impl FnOnce()) -> Vec<String> {
     bodies
 }
 
-pub fn long_timers_of_an_earlier_agent_wait_for_their_read_only_topic(lab: &mut Lab) {
+pub fn long_timers_of_an_earlier_agent_wait_for_their_topic_through_a_change_of_master(lab: &mut Lab) {
+    let began = Instant::now();
     let bodies = through_two_switchovers(lab, || {
         let read_only = TopicConfig { perm: Perm(4), ..TopicConfig::new("Long", 1) };
         lab.wait(master(lab, GROUP).create_topic(&read_only)).unwrap();
         upgrade(lab);
     });
     assert!(lab.until_reason("vm1", GROUP, "timers-owed").contains("Long"));
-    let refusal = lab.vms[0].exec(&["rocketmq-agent", "group", "switchover", GROUP, "--yes"]);
-    assert!(refusal.status.code() == Some(1) && vm::text(&refusal).contains("Long"), "{refusal:?}");
+    never(Duration::from_secs(WINDOW + 30).saturating_sub(began.elapsed()), "a read-only topic gets them", || {
+        delivered(lab, "Long") == 50
+    });
+    // The other member has passed their final slot by now.
+    switch_over(lab);
+    assert!(lab.until_reason("vm2", GROUP, "timers-owed").contains("Long"));
     create(lab, GROUP, "Long");
     lab.receive_all("Long", "LongReader", &bodies);
     until(LONG, "the finding ends", || {
-        lab.instance("vm1", GROUP).unwrap().warnings.iter().all(|it| it.id != "timers-owed")
+        lab.instance("vm2", GROUP).unwrap().warnings.iter().all(|it| it.id != "timers-owed")
     });
 }
 

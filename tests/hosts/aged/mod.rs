@@ -8,6 +8,7 @@ mod due;
 pub mod past;
 pub mod queues;
 mod rewinds;
+mod tables;
 
 use crate::{
     bring_up, failover, joining,
@@ -51,7 +52,7 @@ pub fn of_timers() -> Vec<Suite<Lab>> {
         suite!(
             "due-42e761c6",
             with_short_window(readme("5.5.0").of_release("42e761c6")),
-            due::long_timers_of_an_earlier_agent_wait_for_their_read_only_topic
+            due::long_timers_of_an_earlier_agent_wait_for_their_topic_through_a_change_of_master
         ),
         Suite {
             name: "due-elected",
@@ -75,6 +76,7 @@ pub fn suites() -> Vec<Suite<Lab>> {
         suite!(
             "aged",
             readme("5.5.0").with_timers(),
+            tables::a_power_loss_hides_no_new_topic_or_queue_and_brings_back_no_removed_one,
             queues::a_switchover_keeps_the_messages_of_a_topic_that_was_made_again,
             queues::a_quiet_queue_keeps_its_end_in_a_resync_and_two_switchovers,
             queues::no_switchover_leaves_unread_messages_behind,
@@ -82,6 +84,7 @@ pub fn suites() -> Vec<Suite<Lab>> {
         suite!(
             "aged-4.9.4",
             readme("4.9.4"),
+            tables::a_power_loss_hides_no_new_topic_or_queue_and_brings_back_no_removed_one,
             queues::a_quiet_queue_keeps_its_end_in_a_resync_and_two_switchovers,
             queues::no_switchover_leaves_unread_messages_behind,
         ),
@@ -93,6 +96,7 @@ pub fn suites() -> Vec<Suite<Lab>> {
                 queues::a_switchover_keeps_the_messages_of_a_topic_that_was_made_again,
                 queues::a_quiet_queue_keeps_its_end_in_a_resync_and_two_switchovers,
                 queues::no_switchover_leaves_unread_messages_behind,
+                tables::an_election_hides_no_new_queue,
                 bring_up::stopping_the_hosts_leaves_no_abort_file,
             ],
         },

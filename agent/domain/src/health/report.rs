@@ -95,6 +95,9 @@ pub struct InstanceReport {
     /// When a slave last set its store aside to copy all messages again.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub resynced_at: Option<Timestamp>,
+    /// Its group has delivered all timers that were due before this time.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub timers_delivered_before: Option<Timestamp>,
     /// For a master or slave: the timeline of its group that its store belongs to. Unknown in the report of an older agent.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub timeline: Option<u64>,
@@ -153,6 +156,7 @@ impl InstanceReport {
             missing_history: None,
             in_sync_at: None,
             resynced_at: None,
+            timers_delivered_before: None,
             timeline: None,
             sync_lowered: None,
             fences: Fences::new(),

@@ -14,7 +14,7 @@ mod progress;
 mod record;
 
 pub use copies::Copies;
-pub use orphans::{Orphans, revival};
+pub use orphans::{Deliveries, Orphans, revival};
 pub use progress::{Progress, Settled};
 pub use record::Record;
 

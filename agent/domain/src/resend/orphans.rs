@@ -10,42 +10,86 @@ use super::{
     record::{TIMER, property},
 };
 use crate::{rocketmq::timers, vocabulary::Timestamp};
+use serde::{Deserialize, Serialize};
 use sha2::{Digest, Sha256};
-use std::{collections::BTreeMap, ops::Range};
+use std::{
+    collections::BTreeMap,
+    ops::{Range, RangeInclusive},
+    time::Duration,
+};
 
 /// What all copies of one timer have in common: when it is due, and a digest.
 type Identity = (Timestamp, [u8; 16]);
 
+/// The members' clocks may differ by this much.
+const SKEW: Duration = Duration::from_secs(60);
+
+/// How far a group has delivered its timers. Only a master that has sent its orphans moves it on; a slave takes its master's.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Deliveries {
+    /// All timers that were due before this time have been delivered.
+    pub before: Timestamp,
+    /// This member has been a slave since. A timer whose last slot it passed then may have been its master's orphan.
+    pub has_followed: bool,
+}
+
+impl Deliveries {
+    /// Returns what a slave knows. `of_master` is `None` if that agent is silent or older.
+    pub fn of_slave(own: Option<Self>, of_master: Option<Timestamp>) -> Option<Self> {
+        Some(Self { before: own.map(|it| it.before).max(of_master)?, has_followed: true })
+    }
+}
+
+#[derive(Debug)]
+struct Orphan {
+    message: Range<u64>,
+    /// The digest of its unique key, which a recall names.
+    key: [u8; 32],
+}
+
 /// One pass over a master's timer log.
 #[derive(Debug)]
 pub struct Orphans {
-    /// Timers that were due before this time have been delivered.
-    delivered: Timestamp,
+    deliveries: Deliveries,
     /// The master has left all slots before this time, and has indexed the copies that it made there.
     passed: Timestamp,
-    found: BTreeMap<Identity, Range<u64>>,
+    /// From this delay on, some member may have chosen an intermediate slot.
+    long: Duration,
+    /// When the last message that was seen was stored. Later records have later messages.
+    stored: Timestamp,
+    found: BTreeMap<Identity, Orphan>,
 }
 
 impl Orphans {
-    pub fn new(delivered: Timestamp, passed: Timestamp) -> Self {
-        Self { delivered, passed, found: BTreeMap::new() }
+    pub fn new(deliveries: Deliveries, passed: Timestamp, window: Duration) -> Self {
+        let (long, deliveries) =
+            (window.saturating_sub(SKEW), Deliveries { before: deliveries.before.min(passed), ..deliveries });
+        Self { deliveries, passed, long, stored: Timestamp::default(), found: BTreeMap::new() }
     }
 
-    fn is_passed(&self, record: &timers::Record) -> bool {
-        record.rolls && record.slot < self.passed
+    fn may_be_lost(&self, record: &timers::Record) -> bool {
+        let is_in_doubt = self.deliveries.has_followed && record.slot >= self.deliveries.before;
+        record.slot < self.passed && (record.rolls || is_in_doubt && record.slot.since(self.stored) >= self.long)
     }
 
     /// Returns whether [`Self::see`] needs a record. Most timers never roll, and their messages are not read.
     pub fn needs(&self, record: &timers::Record) -> bool {
-        let mut of_slot = self.found.range((record.slot, [0; 16])..=(record.slot, [u8::MAX; 16]));
-        self.is_passed(record) || if record.rolls { !self.found.is_empty() } else { of_slot.next().is_some() }
+        let mut of_slot = self.found.range(due_at(record.slot));
+        self.may_be_lost(record) || if record.rolls { !self.found.is_empty() } else { of_slot.next().is_some() }
     }
 
-    /// Takes in the next record. A later copy of a timer replaces the earlier one.
+    /// Takes in the next record. A later copy of a timer replaces the earlier one, and a recall ends it.
     pub fn see(&mut self, record: &timers::Record, message: &Record<'_>) {
         let Some(identity) = identity(message) else { return };
-        if self.is_passed(record) && identity.0 >= self.delivered {
-            self.found.insert(identity, record.message.clone());
+        self.stored = message.stored;
+        // Newer releases put the topic and a plus before a recall's key.
+        let key = |name| Some(<[u8; 32]>::from(Sha256::digest(message.property(name)?.rsplit('+').next()?)));
+        if let Some(recall) = key(property::TIMER_RECALL) {
+            self.found.extract_if(due_at(identity.0), |_, it| it.key == recall).for_each(drop);
+        }
+        if self.may_be_lost(record) && identity.0 >= self.deliveries.before {
+            let key = key(property::UNIQUE_KEY).unwrap_or_default();
+            self.found.insert(identity, Orphan { message: record.message.clone(), key });
         } else {
             self.found.remove(&identity);
         }
@@ -53,8 +97,12 @@ impl Orphans {
 
     /// Returns where the commit log has the orphans, the earliest due first.
     pub fn messages(self) -> Vec<Range<u64>> {
-        self.found.into_values().collect()
+        self.found.into_values().map(|it| it.message).collect()
     }
+}
+
+fn due_at(time: Timestamp) -> RangeInclusive<Identity> {
+    (time, [0; 16])..=(time, [u8::MAX; 16])
 }
 
 fn identity(message: &Record<'_>) -> Option<Identity> {
@@ -80,6 +128,7 @@ pub fn revival(orphan: &Record<'_>, master: &Destination, now: Timestamp) -> Res
 }
 
 #[cfg(test)]
+#[allow(clippy::unwrap_used)]
 mod tests {
     use super::*;
 
@@ -87,9 +136,16 @@ mod tests {
 
     /// Returns the places of the orphans among records of one body each: whether it rolls, and its slot.
     fn orphans(delivered: u64, passed: u64, records: &[(&str, bool, u64)]) -> Vec<u64> {
-        let properties = [(property::TIMER_OUT.to_owned(), DUE.to_string())].into();
-        let mut search = Orphans::new(Timestamp(delivered), Timestamp(passed));
+        search(Deliveries { before: Timestamp(delivered), has_followed: false }, passed, records)
+    }
+
+    /// Only the first two records are long.
+    fn search(deliveries: Deliveries, passed: u64, records: &[(&str, bool, u64)]) -> Vec<u64> {
+        let mut search = Orphans::new(deliveries, Timestamp(passed), SKEW + Duration::from_millis(DUE - 1));
         for (at, (body, rolls, slot)) in (0..).zip(records.iter().copied()) {
+            let key = if body.contains('+') { property::TIMER_RECALL } else { property::UNIQUE_KEY };
+            let properties =
+                [(property::TIMER_OUT.to_owned(), DUE.to_string()), (key.to_owned(), body.to_owned())].into();
             let record =
                 timers::Record { previous: None, message: at..at + 1, cancels: false, rolls, slot: Timestamp(slot) };
             let message = Record {
@@ -109,6 +165,20 @@ mod tests {
             }
         }
         search.messages().into_iter().map(|it| it.start).collect()
+    }
+
+    #[test]
+    fn a_long_timer_that_a_slave_has_passed_is_an_orphan_until_its_master_says_otherwise() {
+        let records = [("a", false, DUE), ("b", false, DUE), ("short", false, DUE)];
+        let found =
+            |of_master| search(Deliveries::of_slave(Some(Deliveries::default()), of_master).unwrap(), 2000, &records);
+        assert_eq!([None, Some(Timestamp(DUE)), Some(Timestamp(DUE + 1))].map(|it| found(it).len()), [2, 2, 0]);
+        assert!(orphans(0, 2000, &records).is_empty());
+    }
+
+    #[test]
+    fn a_recalled_timer_is_none() {
+        assert_eq!(orphans(0, 2000, &[("a", true, 500), ("b", true, 500), ("Topic+a", false, DUE)]), [1]);
     }
 
     #[test]

@@ -17,3 +17,5 @@ pub mod users;
 /// From this used part of its disk on, RocketMQ accepts no messages (`diskSpaceWarningLevelRatio`; 5.x allows no higher
 /// value).
 pub const DISK_REFUSES: f64 = 0.90;
+/// With less direct memory, the threads of timers and POP can run out of buffers (5.5.0 `MessageExtEncoder`).
+pub const POP_DIRECT_MEMORY: crate::vocabulary::Size = crate::vocabulary::Size::mib(1024);

@@ -4,8 +4,9 @@ use super::Mode;
 use crate::{
     cluster_file::{ClusterFile, JvmFile, problem::Problems},
     language::Text,
+    rocketmq::POP_DIRECT_MEMORY,
     rocketmq::timers::{FIRST_TO_RETRY, delay_levels},
-    vocabulary::{Size, Version},
+    vocabulary::Version,
 };
 
 const ID: &str = "ends-promise";
@@ -40,7 +41,7 @@ pub(super) fn judge(file: &ClusterFile, mode: Mode, version: Version, problems: 
                 let fix = text!("remove it; clients can use TLS without it", "去掉它；没有它客户端也能使用 TLS");
                 problems.warn(option.at, ID, format!("{}.java_options", layer.path), what, fix);
             }
-            if let Some(it) = layer.direct_memory.as_ref().filter(|it| version.is_5() && it.value < Size::mib(1024)) {
+            if let Some(it) = layer.direct_memory.as_ref().filter(|it| version.is_5() && it.value < POP_DIRECT_MEMORY) {
                 let what = text!(
                     "a broker can run out of buffers below 1G, and then silently delivers no timers or POP redeliveries",
                     "低于 1G 时 broker 可能用完缓冲区，然后悄悄停止投递定时消息和 POP 重新投递"

@@ -22,6 +22,6 @@ meanings! {
         "Nothing. The warning ends after a day. The agent never deletes the file." => "不需要做什么。警告一天后消失。agent 从不删除这个文件。";
     "timers-owed":
         "A new master must get long timers again, but their topic is missing or read-only." => "新的主节点需要重新得到很长的定时消息，但它们的主题不存在或只读。",
-        "They are lost if their messages expire, or if the master changes after they are due. A planned change of master refuses." => "如果它们的消息过期，或到期之后更换主节点，它们就会丢失。计划内的主节点切换会被拒绝。",
+        "They are lost if their messages expire." => "如果它们的消息过期，它们就会丢失。",
         "Create the topic or make it writable until the finding ends." => "建立该主题或让它可写，直到这项发现结束。";
 }

@@ -212,6 +212,10 @@ meanings! {
         "The broker has been storing one message for more than a second." => "有一条消息存了一秒多还没存完。",
         "RocketMQ refuses sends meanwhile. Clients see `[PCBUSY_CLEAN_QUEUE]broker busy`." => "其间 RocketMQ 拒绝发送；客户端看到 `[PCBUSY_CLEAN_QUEUE]broker busy`。",
         "Check the disk (`iostat -x 1`), swap (`vmstat 1`), and what else writes to the disk." => "查看磁盘（`iostat -x 1`）、交换区（`vmstat 1`），以及还有什么在写它。";
+    "pop-memory-low":
+        "A master has gRPC or POP consumers, and runs with less than 1G of direct memory." => "主节点有 gRPC 或 POP 消费者，而它的直接内存不到 1G。",
+        "When that is used up, unacknowledged messages do not come back, even after a restart." => "用完之后，未确认的消息不会再次投递，重启之后也不会。",
+        "Restart it with the default direct_memory. Dropped messages stay in their topic: reset the consumer group's offset to get them." => "使用默认的 direct_memory 重启它。被丢弃的消息仍在它们的主题中：重置消费者组的位点即可收到。";
     "process-unknown":
         "The state of the instance's process could not be read." => "无法查看实例的进程。",
         "The agent takes no step for the instance until it can read it. It does not treat the instance as stopped." => "在能查看之前不对它做任何步骤；不会把它当作已停止。",

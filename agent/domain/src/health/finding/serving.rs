@@ -354,4 +354,9 @@ findings! {
         "look for SlaveSynchronize in rocketmqlogs/broker.log: usually a firewall between the hosts or an ACL blocks it"
         => "它没有复制主节点的 {count} 个主题和消费组：{topics}‹ 等，另有 {more} 个›",
         "在 rocketmqlogs/broker.log 中查找 SlaveSynchronize：多半是主机之间的防火墙或 ACL 拒绝了它";
+    POP_MEMORY_LOW: "pop-memory-low" [Alarm],
+        "it serves POP with only {limit} of direct memory, so it can drop unacknowledged messages silently",
+        "remove direct_memory from cluster.toml if it is set, and run `rocketmq-agent restart {instance}` on its host"
+        => "它只用 {limit} 直接内存提供 POP，所以可能悄悄丢弃未确认的消息",
+        "如果 cluster.toml 设置了 direct_memory，请去掉它，然后在它的主机上运行 `rocketmq-agent restart {instance}`";
 }

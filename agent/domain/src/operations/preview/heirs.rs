@@ -113,7 +113,10 @@ impl Draft<'_> {
         let members =
             self.placement.members(group).filter_map(|it| self.facts.report.instance(group.as_str(), &it.host));
         let owed = members.flat_map(|it| &it.warnings).find(|it| TIMERS_OWED.is(it)).cloned();
-        if let Some(cause) = owed {
+        // An heir that knows how far the group has delivered finds these timers itself.
+        let inherits =
+            self.facts.report.instance(group.as_str(), host).is_some_and(|it| it.timers_delivered_before.is_some());
+        if let Some(cause) = owed.filter(|_| !inherits) {
             self.give_up(&cause, waived)?;
         }
         let is_older = self.facts.agents.get(host).is_some_and(|it| *it < Protocol::REBOOTS);
