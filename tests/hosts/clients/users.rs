@@ -97,11 +97,14 @@ pub fn a_resync_and_a_switchover_keep_users_and_enable_none(lab: &mut Lab) {
     for host in ["vm1", "vm2"] {
         ["hired", "gone"].iter().for_each(|name| admit(lab, host, name));
         lab.wait(lab.broker(host, GROUP).update_user(&user("gone", true))).unwrap();
+        let other_group = lab.broker(host, "broker-b");
+        lab.wait(other_group.create_user(&user("stranger", false))).unwrap();
+        lab.wait(other_group.grant(&may_publish("stranger"))).unwrap();
     }
     let heir = crate::aged::past::slave_host(lab);
     for command in ["resync", "group switchover"] {
         ok(lab.host(heir), &format!("{command} {GROUP} --yes"));
         lab.until_ready();
     }
-    assert_eq!(["hired", "gone"].map(|name| refuses(lab, heir, name)), [Some(false), Some(true)]);
+    assert_eq!(["hired", "gone", "stranger"].map(|name| refuses(lab, heir, name)), [false, true, true].map(Some));
 }

@@ -36,7 +36,7 @@ pub(super) async fn converge(
     *last = Some((declared.clone(), Instant::now()));
     let (name, broker) = (&jvm.name, jvm.broker(instance, TIMEOUT));
     let mut declared = declared.clone();
-    if !declared.users.is_empty() && !new_masters::has_users_of_others(&jvm.client, desired, instance).await {
+    if !declared.users.is_empty() && !new_masters::has_users_of_others(jvm, desired, instance).await {
         warn!(instance = %name, "{name} gets no users yet: no other broker has said which limits they have");
         declared.users.clear();
     }

@@ -1,16 +1,17 @@
 //! Gives a new master the topics and consumer groups that every other master of its cluster has. Without them it gets no messages, and
 //! consumers find no group there. Only a store that never held a message counts as new: on any other master a missing topic may
-//! have been deleted on purpose. With access control, a new broker of any role also gets the users of the others.
+//! have been deleted on purpose. With access control, a new group also gets the users of the others, and a new
+//! copy those of its own master alone.
 //!
 //! If the cluster file names the other groups (`topics_from`), only these count, and the new master is fenced meanwhile.
 
-use super::TIMEOUT;
+use super::{TIMEOUT, master};
 use crate::{
     converge::Jvm,
     host::files::{self, FileError},
     rocketmq::{
         masters::{self, MastersError, Metadata},
-        remoting::{Broker, Client},
+        remoting::Broker,
         users::Users,
     },
     store::mark,
@@ -49,30 +50,54 @@ fn has_users(acl: Option<&Acl>) -> bool {
     acl.is_some_and(|acl| acl.generation == Generation::Two)
 }
 
+/// Returns the brokers whose users a new one gets; `None` while that is unknown. Another group may admit a user whom its own
+/// master refuses, so only a group without a past takes theirs.
+async fn sources_of_users(
+    jvm: &Jvm,
+    desired: &Desired,
+    instance: &Instance,
+    counts: impl Fn(&str) -> bool,
+) -> Option<Vec<Broker>> {
+    let broker = instance.broker.as_ref()?;
+    let is_copy = mark::resync(&instance.launch).exists() || mark::promoted_at(&instance.launch).is_some();
+    if !jvm.is_reported(|it| it.role == Role::Master) {
+        let master = master(jvm, broker)?;
+        if is_copy || master.runtime_info().await.ok()?.commit_log_max_offset? > 0 {
+            return Some(vec![master]);
+        }
+    }
+    let others = desired
+        .brokers
+        .iter()
+        .filter(|(group, it)| counts(group.as_str()) && it.client_address != broker.client_address);
+    let others = others.filter(|(group, _)| !is_copy || *group == broker.group);
+    Some(others.map(|(_, it)| Broker::new(&jvm.client, it.address.to_string(), TIMEOUT)).collect())
+}
+
 /// Gives a new broker the users of the other brokers that answer, before the cluster file adds to them: the file need
 /// not state their limits. Returns false if it is new and none answers.
-pub(super) async fn has_users_of_others(client: &Client, desired: &Desired, instance: &Instance) -> bool {
-    let Some(broker) = instance.broker.as_ref().filter(|_| mark::newcomer(&instance.launch).exists()) else {
+pub(super) async fn has_users_of_others(jvm: &Jvm, desired: &Desired, instance: &Instance) -> bool {
+    if !mark::newcomer(&instance.launch).exists() {
         return true;
-    };
-    let own = Broker::new(client, instance.address.to_string(), TIMEOUT);
-    let (mut is_alone, mut has_them) = (true, false);
-    for (_, other) in desired.brokers.iter().filter(|(_, it)| it.client_address != broker.client_address) {
-        is_alone = false;
-        if let Ok(users) = Users::of(&Broker::new(client, other.address.to_string(), TIMEOUT)).await {
+    }
+    let Some(others) = sources_of_users(jvm, desired, instance, |_| true).await else { return false };
+    let (own, mut has_them) = (jvm.broker(instance, TIMEOUT), others.is_empty());
+    for other in others {
+        if let Ok(users) = Users::of(&other).await {
             has_them |= users.copy_to(&own).await.is_ok();
         }
     }
-    is_alone || has_them
+    has_them
 }
 
 pub(super) async fn converge(jvm: &Jvm, desired: &Desired, instance: &Instance) {
     let (name, note) = (&jvm.name, mark::newcomer(&instance.launch));
-    // With a topic come sends. They would time out until a slave replicates.
-    let Some(broker) = instance.broker.as_ref().filter(|_| note.exists() && jvm.is_reported(could_serve)) else {
+    // With a topic come sends. They would time out until a slave replicates. A slave needs its users before it is ready.
+    let is_due = jvm.is_reported(|it| could_serve(it) || it.role == Role::Slave && it.answers);
+    let Some(broker) = instance.broker.as_ref().filter(|_| is_due && note.exists()) else {
         return;
     };
-    match complete(&jvm.client, desired, instance, broker).await {
+    match complete(jvm, desired, instance, broker).await {
         // If that fails, the next round finds that nothing is missing.
         Ok(true) => drop(fs::remove_file(note).inspect(|()| jvm.inputs.changed.notify_one())),
         Ok(false) => {}
@@ -83,21 +108,22 @@ pub(super) async fn converge(jvm: &Jvm, desired: &Desired, instance: &Instance) 
 /// Whether the broker's group has all that it should. It waits for the masters of all groups that count: one that is away might be the only one
 /// without a topic.
 async fn complete(
-    client: &Client,
+    jvm: &Jvm,
     desired: &Desired,
     instance: &Instance,
     broker: &ExpectedBroker,
 ) -> Result<bool, MastersError> {
-    let own = Broker::new(client, instance.address.to_string(), TIMEOUT);
+    let (client, own) = (&jvm.client, jvm.broker(instance, TIMEOUT));
     let counts = |group: &str| {
         let from = &broker.topics_from;
         from.is_empty() || from.iter().chain([&broker.group]).any(|it| it.as_str() == group)
     };
     let brokers = || desired.brokers.iter().filter(|(group, _)| counts(group.as_str()));
-    let others = brokers().filter(|(_, it)| it.client_address != broker.client_address);
-    for (_, other) in others.filter(|_| has_users(desired.acl.as_ref())) {
-        let other = Broker::new(client, other.address.to_string(), TIMEOUT);
-        Users::of(&other).await?.copy_to(&own).await?;
+    if has_users(desired.acl.as_ref()) {
+        let Some(others) = sources_of_users(jvm, desired, instance, counts).await else { return Ok(false) };
+        for other in others {
+            Users::of(&other).await?.copy_to(&own).await?;
+        }
     }
     if instance.launch.role == Role::Slave {
         return Ok(true);
