@@ -15,10 +15,14 @@ fn push<'a>(group: &'a str, prefix: &'a str) -> [&'a str; 9] {
     ["push", "--topic", TOPIC, "--group", group, "--prefix", prefix, "--count", "40"]
 }
 
-pub fn consumers_behind_a_proxy_are_counted(lab: &mut Lab) {
+fn send(lab: &Lab, prefix: &str) {
     lab.create_topic(TOPIC);
-    let sent = grpc_client(&["send", "--topic", TOPIC, "--prefix", "first", "--count", "40"], PROXY);
+    let sent = grpc_client(&["send", "--topic", TOPIC, "--prefix", prefix, "--count", "40"], PROXY);
     assert!(sent.status.success(), "{sent:?}");
+}
+
+pub fn consumers_behind_a_proxy_are_counted(lab: &mut Lab) {
+    send(lab, "first");
     let mut command = grpc_command(&[&push("Pushers", "first")[..], &["--stay", "true"]].concat(), PROXY);
     let consumer = command.stdin(Stdio::piped()).stdout(Stdio::piped()).stderr(Stdio::null()).spawn().unwrap();
     poll(LONG, "it is counted, and has read all", || {
@@ -52,14 +56,23 @@ pub fn a_push_consumer_that_starts_while_a_host_is_off_reads_both_groups(lab: &m
 
 pub fn without_acting_slaves_the_drain_and_the_proxy_say_who_cannot_read(lab: &mut Lab) {
     assert!(lab.instance("vm1", "proxy").unwrap().warnings.is_empty());
-    let said = crate::vm::text(&lab.host("vm1").exec(&["rocketmq-agent", "host", "drain", "vm2", "--dry-run"]));
+    let preview = lab.host("vm1").exec(&["rocketmq-agent", "host", "drain", "vm2", "--dry-run"]);
+    send(lab, "before");
+    assert!(grpc_client(&push("Pushers", "before"), PROXY).status.success());
+    send(lab, "held");
+    lab.vm("vm2").shut_down();
+    let received = grpc_client(&push("Pushers", "held"), PROXY);
+    println!("  the consumer: {}", String::from_utf8_lossy(&received.stdout).trim());
+    assert!(!received.status.success(), "the warning is wrong");
+    let said = crate::vm::text(&preview);
     assert!(said.contains("gRPC PushConsumers that start while vm2 is off get no messages"), "{said}");
-    lab.vm("vm2").power_off();
+    assert_eq!(preview.status.code(), Some(3));
     lab.until_reason("vm1", "proxy", "no-assignment");
     assert_eq!(lab.get("vm1", "/health/proxy").unwrap().0, 200, "senders keep their proxy");
     println!("{}", crate::vm::text(&lab.host("vm1").exec(&["rocketmq-agent", "status"])));
     lab.vm("vm2").boot();
     lab.until_ready();
+    assert!(grpc_client(&push("Pushers", "held"), PROXY).status.success());
 }
 
 /// A proxy remembers for 20 s that a NameServer had no route, also if the brokers had only not registered yet.

@@ -45,8 +45,8 @@ fn masters_are_open(lab: &Lab) -> [bool; 2] {
     [is_open(lab, "vm1", "broker-a"), is_open(lab, "vm2", "broker-b")]
 }
 
-/// Applies `[acl]` beside a client that has no key. Returns the generation before.
-fn require_a_key(lab: &Lab) -> u64 {
+/// Applies `[acl]` beside a client that has no key. Returns the generation before, and the screen.
+fn require_a_key(lab: &Lab) -> (u64, String) {
     lab.vms.iter().for_each(|vm| vm.write_secret("etc/rocketmq-agent/acl.key", KEY));
     lab.client.sign_as(Some(Credential::new(NAME, KEY)));
     lab.create_topic("Locked");
@@ -54,10 +54,13 @@ fn require_a_key(lab: &Lab) -> u64 {
     let master = lab.broker("vm1", "broker-a");
     until(LONG, "the master knows it", || !lab.wait(master.producers()).unwrap().is_empty());
     let said = applied(lab, &format!("[acl]\naccess_key = \"{NAME}\"\n{}", lab.host("vm1").read(FILE)), &[]);
+    sender.stop();
+    (before, said)
+}
+
+fn assert_warns_of_the_client(said: &str) {
     println!("{}", &said[said.find("warning: clients without a key").unwrap()..]);
     assert!(said.contains("hosts with connected clients: 1") && said.contains("--confirm-within"), "{said}");
-    sender.stop();
-    before
 }
 
 fn both_kinds_of_clients_send(lab: &Lab) {
@@ -68,7 +71,7 @@ fn both_kinds_of_clients_send(lab: &Lab) {
 
 /// The agents must remember the key through their own restart, when no file has it any more.
 pub fn access_control_goes_on_and_off_again(lab: &mut Lab) {
-    let before = require_a_key(lab);
+    let (before, said) = require_a_key(lab);
     until_rolled_out(lab, before + 1);
     assert_eq!(masters_are_open(lab), [false; 2]);
     ok(lab.host("vm2"), &format!("rollback {before} --yes"));
@@ -79,16 +82,18 @@ pub fn access_control_goes_on_and_off_again(lab: &mut Lab) {
     until_rolled_out(lab, before + 2);
     assert_eq!(masters_are_open(lab), [true; 2]);
     both_kinds_of_clients_send(lab);
+    assert_warns_of_the_client(&said);
 }
 
 pub fn access_control_is_taken_back_half_way(lab: &mut Lab) {
-    let before = require_a_key(lab);
+    let (before, said) = require_a_key(lab);
     until(LONG * 2, "one master asks for a key", || {
         lab.instance("vm1", "broker-a").is_ok_and(|it| it.is_ready()) && !is_open(lab, "vm1", "broker-a")
     });
     ok(lab.host("vm1"), &format!("rollback {before} --yes"));
     until_rolled_out(lab, before + 2);
     assert_eq!(masters_are_open(lab), [true; 2]);
+    assert_warns_of_the_client(&said);
 }
 
 pub fn enforced_tls_that_nobody_confirms_is_taken_back(lab: &mut Lab) {
