@@ -43,6 +43,7 @@ mod old;
 mod one_file;
 mod one_master;
 mod operations;
+mod paces;
 mod patching;
 #[path = "../sync/pki.rs"]
 mod pki;
@@ -154,6 +155,12 @@ fn bench() -> Vec<Suite<Lab>> {
             ],
         },
         two_faults::bench(),
+        two_faults::suite!(
+            "paces",
+            paces::lab(),
+            paces::a_scrub_beside_20_mib_a_second,
+            paces::a_rewind_of_40_000_offsets
+        ),
     ]
 }
 
@@ -208,7 +215,8 @@ fn main() -> ExitCode {
         return campaign::main();
     }
     // Selected by the suite's name or by part of a claim's name. No test has such a name.
-    let measured = ["bench", "in-sync", "sends", "starts_and_kills", "rolling_restart", "restart_beside", "idle_agent"];
+    let measured =
+        ["bench", "in-sync", "sends", "paces", "starts_and_kills", "rolling_restart", "restart_beside", "idle_agent"];
     let asked = |wanted: &[&str]| std::env::args().any(|argument| wanted.contains(&&*argument));
     runner::run(
         "hosts",
