@@ -28,6 +28,7 @@ import org.apache.rocketmq.client.apis.producer.Producer;
  *   java GrpcClient send --endpoints HOST:PORT[;HOST:PORT] --topic T --count N --prefix P
  *   java GrpcClient receive --endpoints ... --topic T --group G --count N --prefix P
  *   java GrpcClient push ...: as receive, with a PushConsumer. With --stay true it runs until its input ends.
+ *       With --millis N it gives up after that time.
  *
  * More options: --access-key NAME --secret-file FILE, --tls true.
  *
@@ -96,7 +97,8 @@ public final class GrpcClient {
                 return ConsumeResult.SUCCESS;
             })
             .build();
-        boolean all = missing.await(PATIENCE_MILLIS, TimeUnit.MILLISECONDS);
+        long patience = options.containsKey("millis") ? Long.parseLong(options.get("millis")) : PATIENCE_MILLIS;
+        boolean all = missing.await(patience, TimeUnit.MILLISECONDS);
         System.out.println("received=" + bodies.size());
         if (options.containsKey("stay")) {
             System.in.read();

@@ -61,7 +61,7 @@ pub fn without_acting_slaves_the_drain_and_the_proxy_say_who_cannot_read(lab: &m
     assert!(grpc_client(&push("Pushers", "before"), PROXY).status.success());
     send(lab, "held");
     lab.vm("vm2").shut_down();
-    let received = grpc_client(&push("Pushers", "held"), PROXY);
+    let received = grpc_client(&[&push("Pushers", "held")[..], &["--millis", "30000"]].concat(), PROXY);
     println!("  the consumer: {}", String::from_utf8_lossy(&received.stdout).trim());
     assert!(!received.status.success(), "the warning is wrong");
     let said = crate::vm::text(&preview);

@@ -69,7 +69,7 @@ pub fn suites() -> Vec<Suite<Lab>> {
         ),
         suite!(
             "grpc-plain",
-            with_proxies(readme("5.5.0")),
+            with_proxies(readme("5.5.0").with_timers()),
             grpc::a_proxy_keeps_its_routes_unless_all_namesrvs_restart_together,
             grpc::without_acting_slaves_the_drain_and_the_proxy_say_who_cannot_read,
         ),
