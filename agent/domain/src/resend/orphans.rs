@@ -168,7 +168,7 @@ mod tests {
     }
 
     #[test]
-    fn a_long_timer_that_a_slave_has_passed_is_an_orphan_until_its_master_says_otherwise() {
+    fn a_slaves_passed_timer_is_an_orphan_until_its_master_says_otherwise() {
         let records = [("a", false, DUE), ("b", false, DUE), ("short", false, DUE)];
         let found =
             |of_master| search(Deliveries::of_slave(Some(Deliveries::default()), of_master).unwrap(), 2000, &records);
