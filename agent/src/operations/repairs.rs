@@ -1,5 +1,6 @@
 //! Restarts a slave whose queues differ from its master's, so that its admission repairs them. The restart is a turn of
-//! the roll-out. The order never waits at the gate, because it would keep a person's order out.
+//! the roll-out. The order never waits at the gate, because it would keep a person's order out,
+//! and could outlast its reason.
 
 use crate::{
     admission::Admission,
@@ -7,7 +8,10 @@ use crate::{
 };
 use rocketmq_agent_domain::{
     admission::finding::QUEUES_DIFFER,
-    health::report::HostReport,
+    health::{
+        report::HostReport,
+        turn::{Phase, Verb},
+    },
     vocabulary::{Cause, InstanceName},
 };
 use std::{
@@ -41,7 +45,7 @@ pub(super) async fn run(
         });
         let Some((name, found, topics)) = due else { continue };
         match admission.revoke(name) {
-            Ok(()) if restart(&orders, name).await => {
+            Ok(()) if restart(&orders, name, reports.clone()).await => {
                 info!(instance = %name, "{name} was restarted to repair its queues of {topics}");
                 restarts.insert(name.clone(), (found.clone(), Instant::now()));
             }
@@ -53,15 +57,31 @@ pub(super) async fn run(
 }
 
 /// Returns whether the roll-out has restarted an instance.
-async fn restart(orders: &mpsc::Sender<Order>, name: &InstanceName) -> bool {
+async fn restart(
+    orders: &mpsc::Sender<Order>,
+    name: &InstanceName,
+    mut reports: watch::Receiver<Option<Arc<HostReport>>>,
+) -> bool {
     let wanted = Wanted { instance: name.clone(), verb: ByHand::Restart, now: false, wait: false, to: None };
     let (progress, mut told) = mpsc::unbounded_channel();
     // The roll-out ends only with the agent.
     let _ = orders.send(Order { wanted, progress }).await;
-    while let Some(progress) = told.recv().await {
-        if matches!(progress, Progress::Done(_)) {
-            return true;
+    let is_done = async {
+        while let Some(progress) = told.recv().await {
+            if matches!(progress, Progress::Done(_)) {
+                return true;
+            }
         }
+        false
+    };
+    let waits = |report: &Option<Arc<HostReport>>| {
+        let own = report.iter().flat_map(|it| &it.instances).find(|it| it.instance == *name);
+        own.and_then(|it| it.rollout.as_ref()).is_some_and(|it| (it.verb, it.phase) == (Verb::Restart, Phase::Waits))
+    };
+    // The roll-out drops a waiting order with its receiver.
+    tokio::select! {
+        biased;
+        is_done = is_done => is_done,
+        _ = reports.wait_for(waits) => false,
     }
-    false
 }

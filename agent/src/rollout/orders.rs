@@ -3,7 +3,7 @@
 
 use rocketmq_agent_domain::{
     health::{
-        report::{HostReport, State, in_words},
+        report::{HostReport, InstanceReport, State, in_words},
         turn::{Phase, Turn, Verb},
     },
     language::Text,
@@ -110,6 +110,8 @@ struct AtOnce {
 #[derive(Default)]
 pub(super) struct Orders {
     gated: Option<Order>,
+    /// The process when that order came.
+    gated_pid: Option<u32>,
     at_once: Vec<AtOnce>,
     said: Text,
 }
@@ -184,7 +186,7 @@ impl Orders {
                     return order.refuse("busy", what, Text::default());
                 }
                 self.said = Text::default();
-                self.gated = Some(order);
+                (self.gated, self.gated_pid) = (Some(order), instance.pid);
                 return;
             }
             _ => {}
@@ -215,6 +217,18 @@ impl Orders {
 
     /// Reports progress to the terminals, and forgets orders that are finished.
     pub fn look_at(&mut self, own: &HostReport) {
+        // Something else has restarted it while the order waited, such as its promotion.
+        let is_renewed = |it: &InstanceReport| {
+            let moves = it.rollout.as_ref().is_some_and(|turn| turn.phase.is_in_flight());
+            it.is_ready() && it.pid != self.gated_pid && !moves
+        };
+        let is_met = |Order { wanted, .. }: &mut Order| {
+            wanted.verb == ByHand::Restart
+                && own.instances.iter().any(|it| it.instance == wanted.instance && is_renewed(it))
+        };
+        if let Some(order) = self.gated.take_if(is_met) {
+            order.done();
+        }
         self.at_once.retain_mut(|it| {
             if it.last_report != own.at {
                 (it.last_report, it.reports) = (own.at, it.reports.saturating_add(1));

@@ -107,3 +107,15 @@ fn an_order_that_another_replaces_is_told_so() {
     give(&mut orders, ByHand::Stop, &own);
     assert!(matches!(told.try_recv(), Ok(Progress::Refused(cause)) if cause.id == "busy"));
 }
+
+#[test]
+fn a_restart_that_waits_at_the_gate_ends_when_the_process_is_new() {
+    let (mut orders, own, (progress, mut told)) = (Orders::default(), host_with(Some(7)), mpsc::unbounded_channel());
+    let instance = own.instances[0].instance.clone();
+    let wanted = Wanted { instance, verb: ByHand::Restart, now: false, wait: true, to: None };
+    orders.begin(Order { wanted, progress }, &own);
+    orders.look_at(&own);
+    assert!(orders.wish().is_some());
+    orders.look_at(&host_with(Some(8)));
+    assert!(orders.is_empty() && matches!(told.try_recv(), Ok(Progress::Done(_))));
+}
