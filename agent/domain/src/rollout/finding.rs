@@ -78,4 +78,9 @@ findings! {
     PERMISSION: "permission",
         "it still runs with {key} = {has}", ""
         => "它运行所用的 {key} = {has}", "";
+    HANDOVER_NEXT: "handing-over",
+        "it hands its group over next",
+        ""
+        => "它接下来要把组交出去",
+        "";
 }

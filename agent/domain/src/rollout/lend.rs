@@ -84,28 +84,42 @@ pub(super) fn go_on(mut record: Record, seen: &InstanceReport, facts: &Facts<'_>
             Others::Rest => (Some(record.to(Phase::Draining, facts.now)), Act::Nothing, None),
         },
         Phase::Draining if is_same_process && !is_late && matches!(slave, Slave::Moves(_) | Slave::Silent) => {
-            drain(record, seen, facts)
+            let handover = is_to_hand_over(&record, facts).then(|| finding::HANDOVER_NEXT.with(&[]));
+            let (record, act, waits) = drain(record, seen, facts);
+            (record, act, handover.or(waits))
         }
         Phase::Drained if is_same_process && !is_late && !may_write(slave, seen) => {
             record.puts.count(seen, facts.now);
             (Some(record), Act::Nothing, Some(finding::DRAINING_LENT.with(&[])))
         }
-        Phase::Drained if is_same_process && slave == Slave::Rests && may_follow(&record, seen, facts) => {
-            let since = Timestamp(facts.now.0.saturating_sub(WITH_BACKLOG.as_millis() as u64));
-            let record = Record { verb: Verb::Renew, phase: Phase::Draining, since, ..record };
+        Phase::Draining | Phase::Drained if is_same_process && slave == Slave::Rests => {
+            let long_ago = Timestamp(facts.now.0.saturating_sub(WITH_BACKLOG.as_millis() as u64));
+            let since = if record.phase == Phase::Drained { long_ago } else { record.since };
+            let record = match sequel(&record, seen, facts) {
+                Some(verb) => Record { verb, phase: Phase::Draining, since, ..record },
+                None => record.to(Phase::Restoring, facts.now),
+            };
             (Some(record), Act::Nothing, None)
         }
         _ => (Some(record.to(Phase::Restoring, facts.now)), Act::Nothing, None),
     }
 }
 
-/// Returns whether the master restarts right after its slave. No client sends to it any more, and to drain it a second time
-/// would take another half minute. Controllers first elect another master, so those groups keep the usual order.
-fn may_follow(record: &Record, seen: &InstanceReport, facts: &Facts<'_>) -> bool {
-    let obstacle = |at| obstacle(Verb::Renew, facts, at, Phase::Draining);
-    !facts.by_controllers
-        && seen.restart_pending
-        && facts.seat(&record.instance).is_some_and(|at| obstacle(at).is_none())
+fn is_to_hand_over(record: &Record, facts: &Facts<'_>) -> bool {
+    !facts.by_controllers && facts.wish.is_some_and(|it| it.instance == record.instance && it.verb == Verb::HandOver)
+}
+
+/// Returns whether a slave gives up its turn, because the promotion that waits for it restarts the slave too.
+pub(super) fn gives_way(slave: &Record, master: &Turn) -> bool {
+    slave.verb == Verb::Restart && master.waits.as_ref().is_some_and(|it| finding::HANDOVER_NEXT.is(it))
+}
+
+/// Returns the master's own turn, if it follows that of its slave at once. A second drain would take another half minute.
+/// Controllers first elect another master, so those groups keep the usual order.
+fn sequel(record: &Record, seen: &InstanceReport, facts: &Facts<'_>) -> Option<Verb> {
+    let renews = !facts.by_controllers && seen.restart_pending && record.phase == Phase::Drained;
+    let verb = if is_to_hand_over(record, facts) { Verb::HandOver } else { renews.then_some(Verb::Renew)? };
+    obstacle(verb, facts, facts.seat(&record.instance)?, Phase::Draining).is_none().then_some(verb)
 }
 
 /// Returns whether the master should get its writers back: sends would succeed now, or waiting longer would not help.

@@ -145,18 +145,7 @@ fn go_on(record: Record, facts: &Facts<'_>) -> Next {
         },
         // A slave lost no permission, so there is nothing to restore.
         Phase::MasterDrains if at.is_none() || !is_same_process || !is_wanted => (None, Act::Nothing, None),
-        Phase::MasterDrains => match (obstacle(), lend::master(&record.instance, facts)) {
-            (Some(waits), _) => (None, Act::Nothing, Some(waits)),
-            (None, Some(turn)) if turn.phase == Phase::Drained => {
-                (Some(record.to(Phase::Stopping, facts.now)), Act::Nothing, None)
-            }
-            (None, turn) => {
-                let waits =
-                    turn.and_then(|turn| turn.waits.clone()).unwrap_or_else(|| finding::DRAINING_ASKED.with(&[]));
-                let is_late = facts.now.since(record.since) > LONGEST_LOAN;
-                (Some(record).filter(|_| !is_late), Act::Nothing, Some(waits))
-            }
-        },
+        Phase::MasterDrains => await_drain(record, obstacle(), facts),
         // The operation commits the promotion now. If it cannot, the master serves again.
         Phase::Drained if is_same_process && facts.now.since(record.since) <= LONGEST_ORDER => {
             (Some(record), Act::Nothing, None)
@@ -183,6 +172,22 @@ fn go_on(record: Record, facts: &Facts<'_>) -> Next {
         Phase::Starting if is_back(seen) => restore(record, seen),
         Phase::Starting => await_readiness(record, seen, facts),
         Phase::Restoring => restore(record, seen),
+    }
+}
+
+/// Lets a slave wait until its master is drained.
+fn await_drain(record: Record, obstacle: Option<Cause>, facts: &Facts<'_>) -> Next {
+    match (obstacle, lend::master(&record.instance, facts)) {
+        (Some(waits), _) => (None, Act::Nothing, Some(waits)),
+        (None, Some(turn)) if lend::gives_way(&record, turn) => (None, Act::Nothing, None),
+        (None, Some(turn)) if turn.phase == Phase::Drained => {
+            (Some(record.to(Phase::Stopping, facts.now)), Act::Nothing, None)
+        }
+        (None, turn) => {
+            let waits = turn.and_then(|turn| turn.waits.clone()).unwrap_or_else(|| finding::DRAINING_ASKED.with(&[]));
+            let is_late = facts.now.since(record.since) > LONGEST_LOAN;
+            (Some(record).filter(|_| !is_late), Act::Nothing, Some(waits))
+        }
     }
 }
 

@@ -140,3 +140,23 @@ fn agents_that_are_killed_at_any_point_go_on_or_give_the_writers_back() {
         }
     }
 }
+
+/// Orders a handover when the master has reached a phase for its slave's restart. Returns how many processes stopped.
+fn stops_before_a_handover(phase: Phase) -> usize {
+    let mut world = World::new(2);
+    world.agents.iter_mut().flat_map(|it| &mut it.truth.instances).for_each(|it| it.restart_pending = false);
+    let order = |verb| Some(TurnOrder { instance: "broker-a".parse().unwrap(), verb });
+    world.agents[SLAVE].wish = order(Verb::Restart);
+    world.until("the master leaves the route", |it| it.phase(MASTER) == Some(phase));
+    world.agents[MASTER].wish = order(Verb::HandOver);
+    world.until("it is drained for the promotion", |it| {
+        assert_eq!(it.read_only(MASTER).len(), 1);
+        it.records().any(|it| (it.verb, it.phase) == (Verb::HandOver, Phase::Drained))
+    });
+    world.moved.len()
+}
+
+#[test]
+fn a_handover_takes_over_the_drain_for_a_slaves_restart() {
+    assert_eq!([Phase::Draining, Phase::Drained].map(stops_before_a_handover), [0, 1]);
+}
