@@ -16,6 +16,7 @@ use crate::{
     sync::PairError,
 };
 use rocketmq_agent_domain::{
+    admission::finding::{COMPARING, MASTER_DAMAGED},
     desired::Instance,
     rocketmq::commit_log::{Frame, frame, is_one_message},
     vocabulary::{Cause, HostName, InstanceName, Timestamp},
@@ -89,24 +90,32 @@ impl Seeker<'_> {
     }
 
     /// Gives damage at `offset` time to be repaired, before a slave cuts its log there and copies its master's. Returns
-    /// whether both have the same message there now.
-    pub(super) async fn mend_before_cut(&self, host: &HostName, offset: u64) -> Result<bool, PairError> {
+    /// why it must not cut: both have the same message there now, or the master's is still broken.
+    pub(super) async fn mend_before_cut(&self, host: &HostName, offset: u64) -> Result<Option<Cause>, PairError> {
         let (master, mut began) = (self.log_on(host)?, None);
         loop {
             let (own, theirs) = (commit_log::at(&self.log, offset).await?, commit_log::at(master, offset).await?);
             let Some(own) = frame(&own, offset).size().and_then(|size| own.get(..size as usize)) else {
-                return Ok(false);
+                return Ok(None);
             };
-            let is_damage = frame(&theirs, offset) == Frame::Broken
-                || theirs.get(..own.len()).is_some_and(|theirs| is_one_message(offset, own, theirs));
+            let is_broken = frame(&theirs, offset) == Frame::Broken;
+            let is_damage =
+                is_broken || theirs.get(..own.len()).is_some_and(|theirs| is_one_message(offset, own, theirs));
             match began {
-                _ if theirs.starts_with(own) => return Ok(began.is_some()),
+                _ if theirs.starts_with(own) => return Ok(began.map(|_| COMPARING.with(&[("host", host)]))),
                 None if is_damage => {
                     self.scrub_at(host, offset).await;
                     began = Some(Instant::now());
                 }
                 Some(began) if began.elapsed() < REPAIR => sleep(Duration::from_secs(1)).await,
-                _ => return Ok(false),
+                _ if !is_broken => return Ok(None),
+                _ => {
+                    return Ok(Some(MASTER_DAMAGED.with(&[
+                        ("host", host),
+                        ("offset", &offset),
+                        ("instance", self.name()),
+                    ])));
+                }
             }
         }
     }

@@ -27,7 +27,10 @@ impl Admission {
     }
 
     /// Returns how far a master's log once reached on the disk; 0 if that is unknown.
-    pub(super) fn reached(&self, name: &InstanceName) -> anyhow::Result<u64> {
+    ///
+    /// # Errors
+    /// The note cannot be read.
+    pub fn reached(&self, name: &InstanceName) -> anyhow::Result<u64> {
         Ok(self.reached_note(name).read()?.unwrap_or_default())
     }
 

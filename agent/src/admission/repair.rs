@@ -34,7 +34,7 @@ impl Seeker<'_> {
         match repair {
             Repair::Damage => return Ok(Answer::Obstacle(self.heal().await?)),
             Repair::Scrub(host, at) => return Ok(Answer::Flag(self.scrub_at(&host, at).await)),
-            Repair::BeforeCut(host, at) => return Ok(Answer::Flag(self.mend_before_cut(&host, at).await?)),
+            Repair::BeforeCut(host, at) => return Ok(Answer::Obstacle(self.mend_before_cut(&host, at).await?)),
             Repair::Fill { peer, range, file_size } => {
                 return Ok(Answer::Filled(self.fill(&peer, range, file_size).await?));
             }

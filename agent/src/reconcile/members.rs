@@ -14,8 +14,8 @@ use crate::{
 use rocketmq_agent_domain::{
     admission::{
         Grounds,
-        finding::LOGS_NOT_COMPARED,
-        running::{Exit, beside_longer_slave},
+        finding::{LOGS_NOT_COMPARED, STORE_SHRANK},
+        running::{Exit, beside_longer_slave, has_shrunk},
     },
     desired::Instance,
     health::{
@@ -50,6 +50,8 @@ pub(super) fn tell(
     let name = &report.instance;
     report.warnings.extend(instance.warnings.iter().cloned());
     report.warnings.extend(scrub::warnings(&instance.launch));
+    let all = branches::of(&instance.launch).unwrap_or_default();
+    report.warnings.extend(instance.launch.partners.iter().filter_map(|host| all.warning(host)));
     if report.pid.is_none() {
         if let Some(pending) = admission.pending(name).filter(|_| report.state == State::Stopped) {
             report.max_offset = pending.end;
@@ -58,10 +60,8 @@ pub(super) fn tell(
         }
         return;
     }
-    let all = branches::of(&instance.launch).unwrap_or_default();
     let permit = admission.permit(name).filter(|permit| permit.grounds != Grounds::Alone || !all.is_settled());
     report.warnings.extend(permit.and_then(|permit| permit.warning(clock::now())));
-    report.warnings.extend(instance.launch.partners.iter().filter_map(|host| all.warning(host)));
     if report.role == Role::Slave
         && let Ok(Some((pid, warnings))) = queues::note(&instance.launch).read()
         && report.pid == Some(pid)
@@ -110,6 +110,11 @@ impl<S: Supervisor> Reconciler<S> {
                 continue;
             };
             if let (Role::Master, Some(pid), Some(end)) = (instance.role, instance.pid, instance.max_offset) {
+                let reached = self.admission.reached(name).unwrap_or_default();
+                if instance.state != State::Stopping && has_shrunk(launch.role, end, reached) {
+                    self.end_without_permit(name, &STORE_SHRANK.with(&[])).await;
+                    continue;
+                }
                 self.admission
                     .note_end(name, pid, end)
                     .unwrap_or_else(|error| warn!(instance = %name, "{name}: {error:#}"));
@@ -131,14 +136,17 @@ impl<S: Supervisor> Reconciler<S> {
         let pids = self.channels.cuts.take_deposed();
         let is_due = |it: &&InstanceReport| it.state != State::Stopping && it.pid.is_some_and(|it| pids.contains(&it));
         for name in report.instances.iter().filter(is_due).map(|it| &it.instance) {
-            let cause = LEASE_ENDED.with(&[]);
-            warn!(instance = %name, "{name}: {}", cause.what);
-            if let Err(error) = self.admission.revoke(name) {
-                warn!(instance = %name, "{name}: {:#}", anyhow::Error::from(error));
-            }
-            if let Err(error) = self.supervisor.end(name, &cause).await {
-                warn!(instance = %name, "{name} cannot be ended: {:#}", anyhow::Error::from(error));
-            }
+            self.end_without_permit(name, &LEASE_ENDED.with(&[])).await;
+        }
+    }
+
+    async fn end_without_permit(&self, name: &InstanceName, cause: &Cause) {
+        warn!(instance = %name, "{name}: {}", cause.what);
+        if let Err(error) = self.admission.revoke(name) {
+            warn!(instance = %name, "{name}: {:#}", anyhow::Error::from(error));
+        }
+        if let Err(error) = self.supervisor.end(name, cause).await {
+            warn!(instance = %name, "{name} cannot be ended: {:#}", anyhow::Error::from(error));
         }
     }
 

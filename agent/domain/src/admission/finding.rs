@@ -219,4 +219,14 @@ findings! {
         "‹the old offsets are in {backup}›"
         => "启动之前，它从从节点 {slave} 取回了 {queues} 个消费位点‹，因此 {messages} 条消息不会被重复消费（{entries}‹ 等，另有 {more} 项›）›‹；留下 {beyond} 个没有取，因为从节点的位点超过了主节点队列的末尾›",
         "‹原来的位点在 {backup}›";
+    STORE_SHRANK: "store-older",
+        "it started on a commit log that is shorter than it once was",
+        ""
+        => "它启动时所用的 commit log 比以前短",
+        "";
+    MASTER_DAMAGED: "master-damaged",
+        "its master's commit log on host {host} is damaged at offset {offset}, and this member may have the only whole copy",
+        "on {host}, run `rocketmq-agent scrub {instance}`"
+        => "它在主机 {host} 上的主节点的 commit log 在偏移 {offset} 处损坏，而这个成员可能有唯一完整的副本",
+        "在 {host} 上运行 `rocketmq-agent scrub {instance}`";
 }

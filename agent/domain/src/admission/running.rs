@@ -25,6 +25,12 @@ pub fn beside_longer_slave(role: Role, grounds: Option<&Grounds>, has_open_branc
     }
 }
 
+/// Returns whether a running member must end, because its store was emptied or restored after its last check. An elected
+/// member may cut its log while it is a slave.
+pub fn has_shrunk(placed: Role, end: u64, reached: u64) -> bool {
+    placed == Role::Master && end < reached
+}
+
 /// Returns how many bytes a stopped slave is ahead of a master with this `end` and `timeline`. What a slave of an earlier
 /// timeline has beyond its master no longer belongs to the group.
 pub fn lead_of_stopped(slave: &Extent, end: u64, timeline: u64) -> Option<u64> {

@@ -28,6 +28,14 @@ pub fn has(BrokerSeat { group, host, .. }: &BrokerSeat, placement: &Placement, r
     promotion.is_some_and(|it| slave.and_then(|slave| slave.timeline) < Some(it.number))
         || master.is_some_and(|it| it.warnings.iter().any(is_open))
         || slave.is_some_and(|it| it.warnings.iter().any(|cause| RESENDING.is(cause)))
+        || has_open_branch(group, host, report)
+}
+
+/// A former master keeps the branch that its heir never had. The last report of a silent host counts too.
+fn has_open_branch(group: &BrokerName, host: &HostName, report: &ClusterReport) -> bool {
+    let reports = report.hosts.iter().filter(|view| view.host == *host).filter_map(|view| view.report.as_ref());
+    let mut members = reports.flat_map(|it| &it.instances).filter(|it| it.instance.as_str() == group.as_str());
+    members.any(|it| it.warnings.iter().any(|cause| OWN_TIMELINE.is(cause)))
 }
 
 /// Tells a person what it costs to take such a slave out of its group.

@@ -298,3 +298,19 @@ fn masters_stop_before_their_slaves_and_namesrvs_last() {
 fn an_older_agent_has_the_protocol_of_its_signs() {
     assert_eq!([[true; 3], [true, false, true]].map(Protocol::of_signs), [Protocol::BOOTS, Protocol::TIMELINES]);
 }
+
+#[test]
+fn a_former_master_with_an_open_branch_has_a_tail_also_when_it_is_silent() {
+    let promotion = Operation::Promote { group: group(), to: Some(vm(1)), is_lost: false };
+    let mut scene = Scene::new(Aim::Start(None), Edit::Operation(promotion));
+    let tails = |scene: &Scene| {
+        let report = ClusterReport::new(scene.hosts[0].report.as_ref().unwrap(), scene.hosts.clone());
+        super::tails::on(&vm(2), scene.document.placement(), &report).count()
+    };
+    assert_eq!(tails(&scene), 0);
+    let branch = crate::admission::finding::OWN_TIMELINE.with(&[("id", &"1-7"), ("offset", &9), ("host", &vm(1))]);
+    scene.instance(2, "broker-b").warnings.push(branch);
+    assert_eq!(tails(&scene), 1);
+    scene.hosts[1].unknown_since = Some(Timestamp(1));
+    assert_eq!(tails(&scene), 1);
+}

@@ -167,8 +167,8 @@ impl World {
     fn mend_store(&mut self, seeker: &Seeker<'_>, repair: Repair) -> Result<Answer, Failure> {
         let Seeker { at, name, .. } = *seeker;
         match repair {
-            Repair::Damage => return Ok(Answer::Obstacle(None)),
-            Repair::Scrub(..) | Repair::BeforeCut(..) => return Ok(Answer::Flag(false)),
+            Repair::Damage | Repair::BeforeCut(..) => return Ok(Answer::Obstacle(None)),
+            Repair::Scrub(..) => return Ok(Answer::Flag(false)),
             Repair::Fill { range, .. } => return self.fill(seeker, &self.by_agent(seeker)?.clone(), &range),
             Repair::FillFromBroker { range, .. } => return self.fill(seeker, &self.by_broker(seeker)?.clone(), &range),
             Repair::Truncate(fork, _) => {

@@ -86,7 +86,7 @@ pub enum Repair {
     Damage,
     /// Scrubs the file with this offset, and has the other host do the same. `Flag`: the own log was repaired.
     Scrub(HostName, u64),
-    /// Gives damage at this offset time to be repaired. `Flag`: both logs have the same message there now.
+    /// Gives damage at this offset time to be repaired. `Obstacle`: why the log must not be cut there.
     BeforeCut(HostName, u64),
     /// Copies the whole messages of a range that the log lacks. `Filled`.
     Fill {

@@ -7,7 +7,7 @@ use super::{
     master::grounds_after,
 };
 use crate::{
-    admission::{Grounds, Lengths, finding},
+    admission::{Grounds, Lengths},
     rocketmq::commit_log::{Extent, TailState},
     vocabulary::{Role, Size, Timestamp},
 };
@@ -40,8 +40,10 @@ impl Attempt<'_> {
         promoted_at: Option<Timestamp>,
     ) -> Flow<Grounds> {
         let (host, fork) = (&peer.host, lost.start);
-        if other.offsets().contains(&fork) && ask!(self, Repair::BeforeCut(host.clone(), fork), Flag)? {
-            return self.waits(finding::COMPARING.with(&[("host", host)]));
+        if other.offsets().contains(&fork)
+            && let Some(cause) = ask!(self, Repair::BeforeCut(host.clone(), fork), Obstacle)?
+        {
+            return self.waits(cause);
         }
         let branch = ask!(self, Question::Branch(host.clone(), lost, promoted_at), Branch)?;
         if promoted_at.is_some() && !branch.late.ranges.is_empty() {

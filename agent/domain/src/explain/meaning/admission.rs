@@ -24,6 +24,10 @@ meanings! {
         "A master lacks messages that its slave has, and cannot fetch them now." => "主节点的从节点有主节点没有的消息，而现在无法取回。",
         "If it started now, it would hide acknowledged messages and write others in their place." => "照原样启动，它会隐藏已确认的消息，并在那些位置写入别的。",
         "Do what the reason says, such as starting the slave's host or sharing a secret. To give the messages up, run `rocketmq-agent start INSTANCE --accept-loss`." => "按原因中写的做，比如启动从节点所在的主机或共享密钥；`rocketmq-agent start INSTANCE --accept-loss` 会放弃这些消息。";
+    "master-damaged":
+        "A member that rejoins its group waits for the repair of its master's commit log." => "重新加入组的成员在等待主节点的 commit log 修复。",
+        "Otherwise it would replace a whole message with the damaged one." => "否则它会用损坏的消息替换完整的消息。",
+        "Run `scrub` on the master's host. It repairs the message, or says why it cannot." => "在主节点的主机上运行 `scrub`。它会修复这条消息，或说明为什么不能。";
     "master-empty":
         "The store of a master is empty, but its slave has messages." => "主节点的存储是空的，而它的从节点有消息。",
         "If the master started on it, it would hide them all and begin at offset 0." => "在这样的存储上启动，主节点会隐藏全部消息，并从偏移 0 开始。",
