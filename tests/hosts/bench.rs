@@ -61,14 +61,14 @@ pub fn everywhere(lab: &Lab, verb: &[&str], units: &[String]) {
 }
 
 /// Returns the file that lists the processes of a unit. It changes immediately.
-fn processes_of(vm: &Vm, unit: &str) -> PathBuf {
+pub fn processes_of(vm: &Vm, unit: &str) -> PathBuf {
     let group = vm.property(unit, "ControlGroup");
     let found = vm.control_groups().into_iter().map(|host| host.join("payload").join(group.trim_start_matches('/')));
     found.map(|folder| folder.join("cgroup.procs")).find(|file| file.exists()).unwrap()
 }
 
 /// Returns the pids of a unit in this machine's numbering.
-fn pids_of(file: &PathBuf) -> Vec<u32> {
+pub fn pids_of(file: &PathBuf) -> Vec<u32> {
     fs::read_to_string(file).unwrap_or_default().lines().filter_map(|line| line.parse().ok()).collect()
 }
 
@@ -138,18 +138,17 @@ pub fn restart_beside_units_written_by_hand(lab: &mut Lab) {
 }
 
 /// Returns the user and system time of a process in seconds (proc(5): fields 14 and 15 of stat, in ticks of 10 ms).
-fn cpu_seconds(pid: u32) -> f64 {
+pub fn cpu_seconds(pid: u32) -> f64 {
     let stat = fs::read_to_string(format!("/proc/{pid}/stat")).unwrap();
     let after_name = &stat[stat.rfind(')').unwrap() + 2..];
     let fields: Vec<&str> = after_name.split(' ').collect();
     fields[11..13].iter().map(|ticks| ticks.parse::<f64>().unwrap()).sum::<f64>() / 100.0
 }
 
-/// Returns the resident memory of a process in MiB.
-fn resident(pid: u32) -> f64 {
+/// Returns one line of a process's status in MiB.
+pub fn memory(pid: u32, key: &str) -> f64 {
     let status = fs::read_to_string(format!("/proc/{pid}/status")).unwrap();
-    let kib =
-        status.lines().find_map(|line| line.strip_prefix("VmRSS:")?.split_whitespace().next()?.parse::<f64>().ok());
+    let kib = status.lines().find_map(|line| line.strip_prefix(key)?.split_whitespace().next()?.parse::<f64>().ok());
     kib.unwrap() / 1024.0
 }
 
@@ -175,7 +174,7 @@ pub fn an_idle_agent(lab: &mut Lab) {
     std::thread::sleep(Duration::from_secs(u64::from(seconds)));
     let percent = |(pid, before): (&u32, f64)| (cpu_seconds(*pid) - before) / f64::from(seconds) * 100.0;
     let percents: Vec<f64> = pids.iter().zip(before).map(percent).collect();
-    let memory: Vec<f64> = pids.iter().map(|pid| resident(*pid)).collect();
+    let memory: Vec<f64> = pids.iter().map(|pid| memory(*pid, "VmRSS:")).collect();
     let text = |number: Option<&f64>, digits: usize, unit: &str| {
         number.map(|number| format!("{number:.digits$} {unit}")).unwrap_or_default()
     };

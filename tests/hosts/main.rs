@@ -60,6 +60,7 @@ mod sends;
 mod services;
 mod several;
 mod silence;
+mod sizes;
 mod soak;
 mod stores;
 mod switchover;
@@ -155,6 +156,8 @@ fn bench() -> Vec<Suite<Lab>> {
             ],
         },
         two_faults::bench(),
+        two_faults::suite!("queue-costs", sizes::lab(), sizes::the_comparison_of_queues),
+        two_faults::suite!("sizes", sizes::lab(), sizes::a_small_store_and_a_large_one),
         two_faults::suite!(
             "paces",
             paces::lab(),
@@ -215,8 +218,18 @@ fn main() -> ExitCode {
         return campaign::main();
     }
     // Selected by the suite's name or by part of a claim's name. No test has such a name.
-    let measured =
-        ["bench", "in-sync", "sends", "paces", "starts_and_kills", "rolling_restart", "restart_beside", "idle_agent"];
+    let measured = [
+        "bench",
+        "in-sync",
+        "sends",
+        "sizes",
+        "queue-costs",
+        "paces",
+        "starts_and_kills",
+        "rolling_restart",
+        "restart_beside",
+        "idle_agent",
+    ];
     let asked = |wanted: &[&str]| std::env::args().any(|argument| wanted.contains(&&*argument));
     runner::run(
         "hosts",

@@ -43,20 +43,23 @@ fn position(lab: &Lab) -> Option<f64> {
     serde_json::from_str::<serde_json::Value>(&lab.vms[0].read(&format!("{DATA}/{GROUP}/notes/scrub.json"))).unwrap()["position"].as_f64()
 }
 
+/// The position moves in leaps, each of which makes up for the growth before it. So the first two do not count.
 pub fn a_scrub_beside_20_mib_a_second(lab: &mut Lab) {
     grow(lab, GROUP, 1024);
-    let from = poll(LONG, "a pass has begun", || position(lab).filter(|it| *it < 3e8).ok_or(String::new()));
-    let (broker, began, mut sent, mut reached) = (warm_up(lab, GROUP), Instant::now(), 0, from);
-    while began.elapsed().as_secs() < 60
+    let mut reached = poll(LONG, "a pass has begun", || position(lab).filter(|it| *it < 3e8).ok_or(String::new()));
+    let (broker, began, mut sent, mut leaps) = (warm_up(lab, GROUP), Instant::now(), 0, Vec::new());
+    while began.elapsed().as_secs() < 120
         && let Some(at) = position(lab).filter(|it| *it >= reached)
     {
+        leaps.extend((at > reached).then(|| [began.elapsed().as_secs_f64(), at / f64::from(1 << 20), f64::from(sent)]));
         let sends = (0..4).map(|_| broker.send(OutgoingMessage::new("Ballast", 0, "x".repeat(256 << 10))));
         (sent, reached) = (sent + u32::from(lab.wait(try_join_all(sends)).is_ok()), at);
         // This sets the rate.
         std::thread::sleep((Duration::from_millis(50) * sent).saturating_sub(began.elapsed()));
     }
-    let [read, written] =
-        [(reached - from) / f64::from(1 << 20), f64::from(sent)].map(|it| it / began.elapsed().as_secs_f64());
-    let (own, beside) = (format!("{read:.0} MiB/s"), format!("the log's growth: {written:.0} MiB/s"));
-    row("a pass of the scrub", &own, &beside, &format!("{:.2}", read / written), "> 1");
+    println!("  seconds, MiB checked, MiB sent: {leaps:.0?}");
+    let [seconds, checked, grown] = [0, 1, 2].map(|it| leaps[leaps.len() - 1][it] - leaps[1][it]);
+    let (own, beside) =
+        (format!("{:.0} MiB/s", checked / seconds), format!("the log's growth: {:.0} MiB/s", grown / seconds));
+    row("a pass of the scrub", &own, &beside, &format!("{:.2}", checked / grown), "> 1");
 }
