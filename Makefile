@@ -125,7 +125,7 @@ $(CLIENTS) $(MORE_CLIENTS): $(DIST)/client-%/Client.class: tests/java/Client.jav
 	unzip -q -j $(word 2,$^) '*/lib/*.jar' -d $(@D)/lib
 	javac -nowarn -cp '$(@D)/lib/*' -d $(@D) $<
 
-$(WORKLOADS): $(DIST)/client-%/Workload.class: tests/java/Workload.java tests/java/Tenants.java tests/java/Throughput.java $(DIST)/client-%/Client.class
+$(WORKLOADS): $(DIST)/client-%/Workload.class: tests/java/Workload.java tests/java/Tenants.java tests/java/Throughput.java tests/java/Options.java $(DIST)/client-%/Client.class
 	javac -nowarn -cp '$(@D)/lib/*:$(@D)' -d $(@D) $(filter %.java,$^)
 
 $(GRPC_CLIENT): tests/java/GrpcClient.java tests/java/GrpcWorkload.java

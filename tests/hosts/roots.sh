@@ -21,10 +21,11 @@ make_root() { # NAME PACKAGES [SUITE]
 }
 
 # Names pick; `make test` needs the first one alone.
-[[ $# -gt 0 ]] || set -- bookworm bullseye trixie old
+[[ $# -gt 0 ]] || set -- bookworm bullseye trixie old patched
 for suite; do
     case $suite in
     trixie) make_root trixie openjdk-21-jre-headless ;;
+    patched) make_root patched openjdk-17-jre-headless,needrestart bookworm ;;
     # As its users' old hosts are: dnf, Java 8 unpacked into /usr/local, and no systemd-sysusers.
     old)
         make_root old dnf,rpm,gnupg bullseye

@@ -3,8 +3,10 @@
 use crate::{
     bring_up,
     commit_logs::{GROUPS, Log, all_logs_agree},
+    joining,
     lab::Lab,
     losses::BODY,
+    members::runs_as_master,
     one_file::share_a_secret,
     power::until_back,
     real::{
@@ -23,17 +25,27 @@ use std::{fs, os::unix::fs::FileExt, path::PathBuf};
 const FLAG: u64 = 19;
 
 pub fn suites() -> Vec<Suite<Lab>> {
-    vec![Suite {
-        name: "scrub",
-        lab: || Lab::new("bookworm", "5.5.0", "2m-2s-sync", &["vm1", "vm2"]),
-        claims: claims![Lab:
-            bring_up::the_package_and_one_file_bring_up_four_brokers_in_sync,
-            scrub::scrub_repairs_flipped_bits_and_cut_files_under_running_brokers,
-            scrub::damage_is_repaired_before_a_killed_broker_or_a_booted_host_starts,
-            scrub::a_broker_whose_open_file_is_cut_restarts_and_loses_nothing,
-            scrub::damage_in_both_copies_costs_only_the_damaged_message,
-        ],
-    }]
+    vec![
+        Suite {
+            name: "scrub",
+            lab: || Lab::new("bookworm", "5.5.0", "2m-2s-sync", &["vm1", "vm2"]),
+            claims: claims![Lab:
+                bring_up::the_package_and_one_file_bring_up_four_brokers_in_sync,
+                scrub::scrub_repairs_flipped_bits_and_cut_files_under_running_brokers,
+                scrub::damage_is_repaired_before_a_killed_broker_or_a_booted_host_starts,
+                scrub::a_broker_whose_open_file_is_cut_restarts_and_loses_nothing,
+                scrub::damage_in_both_copies_costs_only_the_damaged_message,
+            ],
+        },
+        Suite {
+            name: "late-repair",
+            lab: || Lab::new("bookworm", "5.5.0", "2m-2s-sync", &["vm1", "vm2"]).of_chosen_release(),
+            claims: claims![Lab:
+                joining::init_and_join_bring_up_four_brokers_in_sync,
+                scrub::a_former_master_keeps_its_copy_until_the_new_one_is_repaired,
+            ],
+        },
+    ]
 }
 
 /// Sends until each log has grown by four files, does the damage, and checks that nothing is lost.
@@ -67,7 +79,7 @@ fn file(lab: &Lab, host: &str, group: &str, back: usize) -> PathBuf {
     log.files().into_iter().rev().filter(|(start, _)| *start <= last).nth(back).unwrap().1
 }
 
-fn flip(path: PathBuf, at: u64) {
+pub fn flip(path: PathBuf, at: u64) {
     let (file, mut byte) = (fs::File::options().read(true).write(true).open(path).unwrap(), [0]);
     file.read_exact_at(&mut byte, at).unwrap();
     file.write_all_at(&[byte[0] ^ 4], at).unwrap();
@@ -172,4 +184,21 @@ pub fn damage_in_both_copies_costs_only_the_damaged_message(lab: &mut Lab) {
     all_logs_agree(lab);
     assert!(lab.instance("vm2", "broker-b").unwrap().max_offset >= end, "the messages behind it are kept");
     println!("  {}", lab.until_reason("vm2", "broker-b", "log-range-lost"));
+}
+
+/// A file in the place of the folder for replaced bytes lets every repair fail.
+pub fn a_former_master_keeps_its_copy_until_the_new_one_is_repaired(lab: &mut Lab) {
+    with_messages(lab, "rejoined", |lab| {
+        let (group, folder) = (GROUPS[0], format!("/{DATA}/{}/store/damaged-log", GROUPS[0]));
+        lab.host("vm1").ok(&["sync"]);
+        lab.vm("vm1").power_off();
+        lab.promote("vm2", group);
+        until(LONG, "the heir runs", || runs_as_master(lab, "vm2", group));
+        lab.host("vm2").ok(&["touch", &folder]);
+        flip(file(lab, "vm2", group, 0), BODY);
+        lab.vm("vm1").boot();
+        println!("  {}", lab.until_reason("vm1", group, "master-damaged"));
+        lab.host("vm2").ok(&["rm", &folder]);
+        scrubbed(lab, "vm2", &[group], 0);
+    });
 }

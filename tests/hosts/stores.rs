@@ -50,6 +50,20 @@ pub fn a_store_that_is_emptied_after_its_permit_does_not_start_as_master(lab: &m
     waits_for_its_slave(lab, clients);
 }
 
+/// No check before the start can see this, because Java opens the store seconds later.
+pub fn a_master_whose_store_is_emptied_under_its_starting_jvm_is_ended(lab: &mut Lab) {
+    let clients = silence_slave(lab);
+    let (vm, old) = (lab.host("vm1"), lab.pid("vm1", GROUP));
+    let main = || vm.property("rocketmq-broker-a", "MainPID").parse::<u32>().unwrap();
+    vm.signal(old, "KILL");
+    let pid = poll(LONG, "Java starts", || Some(main()).filter(|it| ![0, old].contains(it)).ok_or(String::new()));
+    vm.signal(pid, "STOP");
+    empty_store(lab);
+    vm.signal(pid, "CONT");
+    until(PATIENCE, "the empty master has ended", || main() != pid);
+    waits_for_its_slave(lab, clients);
+}
+
 /// Shuts the slave's host down after both members have stored messages.
 fn silence_slave(lab: &mut Lab) -> Workload {
     let mut clients = Workload::start(lab, "emptied");

@@ -86,6 +86,11 @@ pub fn of_members() -> Vec<Suite<Lab>> {
             readme(),
             stores::a_store_that_is_emptied_while_the_slave_is_asked_does_not_start_as_master
         ),
+        suite!(
+            "emptied-starting",
+            readme().of_chosen_release(),
+            stores::a_master_whose_store_is_emptied_under_its_starting_jvm_is_ended
+        ),
         suite!("emptied-permit", readme(), stores::a_store_that_is_emptied_after_its_permit_does_not_start_as_master),
         suite!(
             "restored",

@@ -5,6 +5,7 @@
 
 mod copies;
 mod due;
+mod oddities;
 pub mod past;
 pub mod queues;
 mod rewinds;
@@ -35,8 +36,8 @@ fn readme(version: &'static str) -> Lab {
     aged(Lab::of_the_readme(version, "2m-2s-sync"))
 }
 
-fn with_small_disks(lab: Lab) -> Lab {
-    lab.vms.iter().for_each(|vm| vm.disk.replace(2 << 30));
+fn with_disks(gibibytes: u64, lab: Lab) -> Lab {
+    lab.vms.iter().for_each(|vm| vm.disk.replace(gibibytes << 30));
     lab
 }
 
@@ -45,7 +46,7 @@ pub fn of_timers() -> Vec<Suite<Lab>> {
     vec![
         suite!(
             "due-full",
-            with_small_disks(readme("5.5.0").with_timers()),
+            with_disks(2, readme("5.5.0").with_timers()),
             due::what_falls_due_on_a_full_disk_arrives_when_it_has_room
         ),
         suite!("due-long", with_short_window(readme("5.5.0")), due::long_timers_survive_two_switchovers),
@@ -78,6 +79,7 @@ pub fn suites() -> Vec<Suite<Lab>> {
             readme("5.5.0").with_timers(),
             tables::a_power_loss_hides_no_new_topic_or_queue_and_brings_back_no_removed_one,
             queues::a_switchover_keeps_the_messages_of_a_topic_that_was_made_again,
+            queues::a_switchover_during_a_repair_drains_once_and_starts_the_heir_once,
             queues::a_quiet_queue_keeps_its_end_in_a_resync_and_two_switchovers,
             queues::no_switchover_leaves_unread_messages_behind,
         ),
@@ -109,7 +111,7 @@ pub fn suites() -> Vec<Suite<Lab>> {
         ),
         suite!(
             "full",
-            with_small_disks(readme("5.5.0")),
+            with_disks(2, readme("5.5.0")),
             copies::a_resync_on_a_disk_at_75_percent_deletes_no_message,
             copies::no_archive_and_no_smoke_test_fills_a_disk_to_85_percent,
             copies::a_long_copy_stops_no_master,
@@ -119,6 +121,14 @@ pub fn suites() -> Vec<Suite<Lab>> {
             "old-queue",
             readme("5.5.0"),
             queues::a_consumer_that_read_the_slaves_old_queue_skips_nothing_on_the_master
+        ),
+        suite!(
+            "oddities",
+            with_disks(16, readme("5.5.0").with_timers()),
+            oddities::a_resync_copies_a_first_message_of_two_mebibytes,
+            oddities::a_placeholder_shifts_no_queue_of_a_new_copy,
+            oddities::a_lost_branch_arrives_although_its_fork_has_expired,
+            oddities::a_slave_counts_again_under_full_load,
         ),
         suite!("late-agent", readme("5.5.0"), rewinds::an_agent_that_starts_late_replays_nothing_unasked),
     ]

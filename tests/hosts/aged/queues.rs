@@ -10,6 +10,7 @@ use crate::{
     truth::application::Application,
     vm,
 };
+use rocketmq_agent_domain::health::turn::Phase;
 
 pub(super) fn switch_over(lab: &Lab) {
     let heir = slave_host(lab);
@@ -39,6 +40,21 @@ pub fn a_switchover_keeps_the_messages_of_a_topic_that_was_made_again(lab: &mut 
     let new = make_again(lab, "Again", 30);
     switch_over(lab);
     delivers(lab, "Again", "AgainReader", &new);
+}
+
+fn turn(lab: &Lab, host: &str) -> Option<Phase> {
+    Some(lab.report(host).ok()?.instances.into_iter().find(|it| it.instance.as_str() == GROUP)?.rollout?.phase)
+}
+
+pub fn a_switchover_during_a_repair_drains_once_and_starts_the_heir_once(lab: &mut Lab) {
+    let (master, heir, new) = (lab.master_of(GROUP), slave_host(lab), make_again(lab, "Twice", 30));
+    let count = |host, words| lab.host(host).ok(&["journalctl", "-u", "rocketmq-agent"]).matches(words).count();
+    let counts = || (count(master, "broker-a: is being drained"), count(heir, "broker-a: started"));
+    let (drains, starts) = counts();
+    until(LONG, "the master is drained for the repair", || turn(lab, master) == Some(Phase::Draining));
+    switch_over(lab);
+    delivers(lab, "Twice", "TwiceReader", &new);
+    assert_eq!((counts(), turn(lab, heir)), ((drains + 1, starts + 1), None));
 }
 
 /// The pause keeps the slave from its repair.

@@ -68,6 +68,12 @@ pub fn suites() -> Vec<Suite<Lab>> {
             slaves::a_master_goes_on_before_rocketmq_gives_its_silent_slave_up,
             slaves::pauses_of_two_seconds_lower_nothing,
             slaves::a_master_does_not_wait_for_a_slave_that_was_stopped,
+            slaves::client_options_spare_sends_when_a_host_is_lost,
+        ),
+        suite!(
+            "needrestart",
+            Lab::new("patched", "5.5.0", "2m-2s-sync", &["vm1", "vm2"]),
+            updates::needrestart_restarts_no_instance_after_an_update_of_libc
         ),
         suite!(
             "updates",

@@ -3,11 +3,17 @@
 use crate::{
     lab::Lab,
     members::{key_of, member, never},
+    power::until_back,
     real::{LONG, until},
     vm,
+    workload::TOPIC,
 };
 use rocketmq_agent::rocketmq::remoting::{Broker, OutgoingMessage, SendStatus};
-use std::time::{Duration, Instant};
+use std::{
+    io::{BufRead, BufReader, Write},
+    process::Stdio,
+    time::{Duration, Instant},
+};
 
 const GROUP: &str = "broker-a";
 
@@ -70,4 +76,22 @@ pub fn a_master_does_not_wait_for_a_slave_that_was_stopped(lab: &mut Lab) {
     assert!(acknowledges(lab));
     lab.host("vm2").ok(&["systemctl", "start", &unit]);
     until_in_sync(lab);
+}
+
+/// The manual has the figures that this prints.
+pub fn client_options_spare_sends_when_a_host_is_lost(lab: &mut Lab) {
+    until_in_sync(lab);
+    lab.create_topic(TOPIC);
+    let mut java = lab.java_program("Options");
+    let mut java = java.arg(lab.namesrv_list()).stdin(Stdio::piped()).stdout(Stdio::piped()).spawn().unwrap();
+    let mut lines = BufReader::new(java.stdout.take().unwrap()).lines().map(Result::unwrap);
+    assert!(lines.any(|it| it == "READY"));
+    writeln!(java.stdin.as_ref().unwrap()).unwrap();
+    lab.vm("vm2").vanish();
+    let results = Vec::from_iter(lines.filter_map(|it| it.strip_prefix("RESULT ").map(str::to_owned)));
+    assert!(java.wait().unwrap().success());
+    println!("  failed, slow and all sends: {results:?}");
+    let failed = |line: &String| line.split(' ').nth(1).unwrap().parse::<u32>().unwrap();
+    assert!(failed(results.last().unwrap()) < failed(&results[0]));
+    until_back(lab, &["vm2"]);
 }

@@ -40,9 +40,13 @@ pub fn a_broker_finds_a_moved_jdk_after_a_crash_and_after_a_boot(lab: &mut Lab) 
     lab.until_ready();
 }
 
+fn replace_libc(vm: &Vm) {
+    vm.ok(&["sh", "-c", "cd /usr/lib/x86_64-linux-gnu && cp -a libc.so.6 new && mv new libc.so.6"]);
+}
+
 pub fn a_replaced_libc_is_named_and_restarts_instances_only_with_the_key(lab: &mut Lab) {
     let (vm, before) = (lab.host("vm2"), lab.pids());
-    vm.ok(&["sh", "-c", "cd /usr/lib/x86_64-linux-gnu && cp -a libc.so.6 new && mv new libc.so.6"]);
+    replace_libc(vm);
     assert!(lab.until_reason("vm2", GROUP, "java-replaced").contains("libc.so.6"));
     never(Duration::from_secs(130), "an instance restarts", || lab.pids() != before);
     apply(vm, &vm.read(FILE).replace("[rollout]\n", "[rollout]\nafter_updates = true\n"));
@@ -54,4 +58,20 @@ pub fn a_replaced_libc_is_named_and_restarts_instances_only_with_the_key(lab: &m
     });
     lab.until_ready();
     assert!(lab.instance("vm2", GROUP).unwrap().warnings.iter().all(|it| it.id != "java-replaced"));
+}
+
+/// Unattended upgrades run it with `-r a`. Without the package's rule, it restarts every instance at once.
+pub fn needrestart_restarts_no_instance_after_an_update_of_libc(lab: &mut Lab) {
+    let vm = lab.host("vm1");
+    let pids = || ["namesrv", "broker-a", "broker-b"].map(|it| vm.property(&format!("rocketmq-{it}"), "MainPID"));
+    let before = pids();
+    let survivors = || {
+        vm.ok(&["needrestart", "-l", "-r", "a"]);
+        pids().iter().filter(|it| before.contains(it)).count()
+    };
+    replace_libc(vm);
+    assert_eq!(survivors(), 3);
+    vm.ok(&["rm", "/etc/needrestart/conf.d/rocketmq-agent.conf"]);
+    assert_eq!(survivors(), 0);
+    lab.until_ready();
 }
