@@ -105,7 +105,11 @@ pub static PARTS: [Part; 19] = [
         "RocketMQ has a new slave pull them from its master; the agent does not check that",
     ),
     dropped("the state of the process", "abort lock checkpoint", "each start writes it anew"),
-    dropped("what the agent has moved aside or is fetching", "set-aside new-log-file", "no broker reads it"),
+    dropped(
+        "what the agent has noted, moved aside or is fetching",
+        "set-aside new-log-file damaged-log config/offsets-carried",
+        "no broker reads it",
+    ),
 ];
 
 /// Returns the part that a path below a store belongs to.
