@@ -5,16 +5,19 @@ use super::{Outcome, Scrubber};
 use crate::{
     host::{accounts::Account, clock},
     store::{
-        commit_log::{Cursor, given_up},
+        commit_log::{Bounds, Cursor, given_up},
         divergence, scrub,
     },
     sync::{AddressBook, Cuts},
 };
 use rocketmq_agent_domain::{
     desired::Desired,
-    health::report::{HostReport, InstanceReport},
+    health::{
+        report::{HostReport, InstanceReport},
+        turn::{Phase, Turn, Verb},
+    },
     language::Text,
-    vocabulary::{InstanceName, chain},
+    vocabulary::{InstanceName, Role, chain},
 };
 use std::{
     collections::BTreeMap,
@@ -52,6 +55,8 @@ struct Watch {
     cursor: Option<Cursor>,
     /// When each suspect offset was checked, and the pause after that.
     checked: BTreeMap<u64, (Instant, Duration)>,
+    /// A planned restart was near at the last look.
+    was_restart_near: bool,
 }
 
 /// Starts the task. It restarts a member through `cuts`.
@@ -82,6 +87,10 @@ pub fn spawn(
                 // Admission works on the log of a member that does not run.
                 if seen.pid.is_none() && !instance.launch.partners.is_empty() {
                     continue;
+                }
+                // A member with controllers can cut its log while it runs.
+                if instance.launch.role != Role::Member {
+                    watch.check_ahead(&scrubber, seen, report.iter().any(|it| !it.operations.is_empty())).await;
                 }
                 let done = watch.look(&mut scrubber, seen, desired.scrub_every, &cuts).await;
                 watch.failed = done.is_err().then(Instant::now);
@@ -135,6 +144,20 @@ impl Watch {
         match every.filter(|every| seen.answers && (record.position.is_some() || record.is_due(*every, clock::now()))) {
             Some(every) => self.pass(scrubber, every).await,
             None => Ok(()),
+        }
+    }
+
+    /// Checks the files that the next start needs while the broker still serves, so that the start reads only the last one.
+    /// An heir has no turn before its master stops, so any operation counts for a slave.
+    async fn check_ahead(&mut self, scrubber: &Scrubber, seen: &InstanceReport, has_operation: bool) {
+        let drains = |it: &Turn| it.verb != Verb::Lend && matches!(it.phase, Phase::Draining | Phase::MasterDrains);
+        let is_near = seen.rollout.as_ref().is_some_and(drains) || has_operation && seen.role == Role::Slave;
+        // A process that is new at this look has just had that check.
+        let is_due = !std::mem::replace(&mut self.was_restart_near, is_near) && is_near && self.listed.is_some();
+        if let Some(end) = seen.max_offset.filter(|_| is_due) {
+            let bounds = Bounds { end: Some(end), ..scrubber.healer.bounds };
+            // Only the proofs count here. The start finds any damage again.
+            let _ = scrubber.healer.log.cached().with(move |files| files.flaws_at_start(bounds)).await;
         }
     }
 

@@ -122,6 +122,23 @@ mod tests {
     }
 
     #[test]
+    fn a_check_beside_a_running_broker_proves_only_full_files() {
+        let folder = tempfile::tempdir_in("/var/tmp").unwrap();
+        // The last file is written first, so it is old enough for a proof when the other one is.
+        for (start, count) in [(50_000, 3), (0, 5)] {
+            let mut bytes = Vec::from_iter((0..count).flat_map(|it| message(start + it * 10_000, 10_000, 7)));
+            bytes.resize(50_000, 0);
+            fs::write(folder.path().join(format!("{start:020}")), bytes).unwrap();
+        }
+        let (files, began) = (Files::open(folder.path()).unwrap(), Instant::now());
+        while !files.proofs().files.contains_key(&0) {
+            files.flaws_at_start(Bounds { end: Some(80_000), ..Bounds::default() }).unwrap();
+            assert!(began.elapsed() < Duration::from_secs(20), "the full file gets no proof");
+        }
+        assert_eq!(files.proofs().files.len(), 1);
+    }
+
+    #[test]
     fn a_proof_ends_with_its_boot_and_its_time() {
         let (stamp, at) = ((1, Timestamp(1)), Timestamp(5));
         let rest = |(boot, now): (&str, Timestamp)| {

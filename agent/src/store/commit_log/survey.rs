@@ -241,7 +241,9 @@ impl Files {
             let from = proofs.rest(*start, stamp);
             let cursor = self.check(from..start + size, bounds, &mut flaws)?;
             let last_whole = flaws.get(known).map_or(cursor.before, |first| first.before);
-            if let Some((until, _)) = last_whole.filter(|_| from == *start) {
+            // A running broker can write to its last file without changing that file's time.
+            let is_final = bounds.end.is_none_or(|end| start + size <= end);
+            if let Some((until, _)) = last_whole.filter(|_| from == *start && is_final) {
                 proofs.add(*start, stamp, until);
             }
             newest = newest.max(cursor.time());
