@@ -98,6 +98,11 @@ impl Lab {
         }
     }
 
+    pub fn with_disks(self, gibibytes: u64) -> Self {
+        self.vms.iter().for_each(|vm| vm.disk.replace(gibibytes << 30));
+        self
+    }
+
     /// Lets the brokers' JVMs use the optimising compiler.
     pub fn with_optimised_brokers(self) -> Self {
         self.edited(|file| with_broker_options(&file, &["-Dtls.server.mode=disabled"]))

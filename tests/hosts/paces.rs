@@ -12,8 +12,7 @@ use rocketmq_agent::rocketmq::remoting::{OutgoingMessage, TOOLS_CONSUMER_GROUP, 
 use std::time::{Duration, Instant};
 
 pub fn lab() -> Lab {
-    let lab = Lab::of_the_readme("5.5.0", "2m-2s-sync").with_optimised_brokers().of_chosen_release();
-    lab.vms.iter().for_each(|vm| vm.disk.replace(16 << 30));
+    let lab = Lab::of_the_readme("5.5.0", "2m-2s-sync").with_optimised_brokers().of_chosen_release().with_disks(16);
     let lab = lab.edited(|file| file.replace("256M", "1G")).with_key("mappedFileSizeCommitLog = 33554432");
     lab.with_sections("[supervision]\nscrub_every = \"1m\"\n")
 }

@@ -28,8 +28,9 @@ fn larger() -> u64 {
 /// A pass of the scrub would hide the cost of comparing queues.
 pub fn lab() -> Lab {
     let lab = Lab::of_the_readme("5.5.0", "2m-2s-sync").with_optimised_brokers().of_chosen_release();
-    lab.vms.iter().for_each(|vm| vm.disk.replace((larger() * 2 + 16) << 30));
-    lab.edited(|file| file.replace("256M", "1G")).with_sections("[supervision]\nscrub_every = \"0s\"\n")
+    lab.with_disks(larger() * 2 + 16)
+        .edited(|file| file.replace("256M", "1G"))
+        .with_sections("[supervision]\nscrub_every = \"0s\"\n")
 }
 
 /// The log stays short, because its own comparison would add to the figure.
@@ -39,7 +40,7 @@ pub fn the_comparison_of_queues(lab: &mut Lab) {
     for topics in TOPICS {
         add_topics(lab, topics.clone());
         // The agents compare all queues at least once in this time.
-        let cost = idle(lab, 80 + topics.end / 10);
+        let cost = idle(lab, 80 + topics.end / 5);
         let (own, beside) = (format!("{cost:.3} %"), format!("no topics: {empty:.3} %"));
         row(
             &format!("{} topics: CPU of an idle agent", topics.end),

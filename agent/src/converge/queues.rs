@@ -23,9 +23,11 @@ use tracing::{debug, info};
 const TIMEOUT: Duration = Duration::from_secs(5);
 /// The pause between two looks. With controllers, a slave hears within this time that a message is confirmed.
 const LOOK: Duration = Duration::from_secs(10);
-/// The pause between two comparisons, and what each queue adds to it. It is a tenth of that after a sign of a difference.
+/// The pause between two comparisons, and what each queue adds to it.
 const PAUSE: Duration = Duration::from_secs(60);
-const FOR_EACH_QUEUE: Duration = Duration::from_millis(100);
+const FOR_EACH_QUEUE: Duration = Duration::from_millis(200);
+/// After a sign of a difference, the pause is so many times shorter.
+const HASTE: u32 = 20;
 
 /// What is known of one master.
 struct Watch {
@@ -67,7 +69,7 @@ pub(super) async fn run(mut jvm: Jvm) {
 impl Watch {
     async fn look(&mut self, jvm: &Jvm, instance: &Instance, master: &Partner) -> anyhow::Result<()> {
         let (stamp, own) = (self.log.stamp().await?, jvm.broker(instance, TIMEOUT));
-        let haste = if stamp != self.stamp || !self.suspects.is_empty() { 10 } else { 1 };
+        let haste = if stamp != self.stamp || !self.suspects.is_empty() { HASTE } else { 1 };
         if self.last.is_some_and(|(at, pause)| at.elapsed() < pause / haste) {
             self.settled = None;
             return Ok(());
