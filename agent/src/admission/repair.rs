@@ -105,8 +105,17 @@ impl Seeker<'_> {
         let first = PIECE.max(commit_log::at(log, min).await?.len() as u64);
         fill(&self.log, log, min..master.end.min(min + first), size, |_| {}).await?;
         // The broker builds its queues by its topics' settings, and 5.x copies those only after a minute.
-        self.take_tables();
-        Ok(())
+        if self.launch.role != Role::Member {
+            self.take_tables();
+            return Ok(());
+        }
+        match master_tables::renew(&self.channel(host)?.broker, self.launch).await {
+            Ok(()) => self.take_tables(),
+            Err(error) => {
+                warn!(instance = %self.name(), "{} begins without its master's tables: {error:#}", self.name())
+            }
+        }
+        Ok(master_tables::forget(self.launch)?)
     }
 
     /// Gives the store the last known topics, groups and offsets of its master.

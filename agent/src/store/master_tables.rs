@@ -88,8 +88,15 @@ async fn keep(client: &Client, slave: &Instance) -> anyhow::Result<()> {
     if !slave.launch.directory.exists() {
         return Ok(());
     }
-    let broker = Broker::new(client, master.address.to_string(), TIMEOUT);
-    fetch(&broker, &slave.launch.directory.join("master-tables"), TABLES.iter()).await
+    renew(&Broker::new(client, master.address.to_string(), TIMEOUT), &slave.launch).await
+}
+
+/// Copies a master's tables now.
+///
+/// # Errors
+/// The master does not answer, or a table cannot be written.
+pub async fn renew(master: &Broker, launch: &Launch) -> anyhow::Result<()> {
+    fetch(master, &launch.directory.join("master-tables"), TABLES.iter()).await
 }
 
 fn is_silence(error: &anyhow::Error) -> bool {
@@ -161,7 +168,7 @@ pub fn take_over(launch: &Launch, account: Option<Account>) -> Result<(), FileEr
     Ok(())
 }
 
-/// Deletes the copies of a slave that becomes a member. Nothing renews them, and a later promotion would bring deleted
+/// Deletes the copies of a member with controllers. Nothing renews them, and a later promotion would bring deleted
 /// topics back.
 ///
 /// # Errors

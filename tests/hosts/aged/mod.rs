@@ -36,17 +36,12 @@ fn readme(version: &'static str) -> Lab {
     aged(Lab::of_the_readme(version, "2m-2s-sync"))
 }
 
-fn with_disks(gibibytes: u64, lab: Lab) -> Lab {
-    lab.vms.iter().for_each(|vm| vm.disk.replace(gibibytes << 30));
-    lab
-}
-
 /// The suites about what falls due.
 pub fn of_timers() -> Vec<Suite<Lab>> {
     vec![
         suite!(
             "due-full",
-            with_disks(2, readme("5.5.0").with_timers()),
+            readme("5.5.0").with_timers().with_disks(2),
             due::what_falls_due_on_a_full_disk_arrives_when_it_has_room
         ),
         suite!("due-long", with_short_window(readme("5.5.0")), due::long_timers_survive_two_switchovers),
@@ -98,6 +93,7 @@ pub fn suites() -> Vec<Suite<Lab>> {
                 queues::a_switchover_keeps_the_messages_of_a_topic_that_was_made_again,
                 queues::a_quiet_queue_keeps_its_end_in_a_resync_and_two_switchovers,
                 queues::no_switchover_leaves_unread_messages_behind,
+                tables::a_resynced_member_starts_with_its_masters_topics_and_offsets,
                 tables::an_election_hides_no_new_queue,
                 bring_up::stopping_the_hosts_leaves_no_abort_file,
             ],
@@ -111,7 +107,7 @@ pub fn suites() -> Vec<Suite<Lab>> {
         ),
         suite!(
             "full",
-            with_disks(2, readme("5.5.0")),
+            readme("5.5.0").with_disks(2),
             copies::a_resync_on_a_disk_at_75_percent_deletes_no_message,
             copies::no_archive_and_no_smoke_test_fills_a_disk_to_85_percent,
             copies::a_long_copy_stops_no_master,
@@ -124,7 +120,7 @@ pub fn suites() -> Vec<Suite<Lab>> {
         ),
         suite!(
             "oddities",
-            with_disks(16, readme("5.5.0").with_timers()),
+            readme("5.5.0").with_timers().with_disks(16),
             oddities::a_resync_copies_a_first_message_of_two_mebibytes,
             oddities::a_placeholder_shifts_no_queue_of_a_new_copy,
             oddities::a_lost_branch_arrives_although_its_fork_has_expired,

@@ -43,7 +43,7 @@ pub fn a_switchover_keeps_the_messages_of_a_topic_that_was_made_again(lab: &mut 
 }
 
 fn turn(lab: &Lab, host: &str) -> Option<Phase> {
-    Some(lab.report(host).ok()?.instances.into_iter().find(|it| it.instance.as_str() == GROUP)?.rollout?.phase)
+    Some(lab.instance(host, GROUP).ok()?.rollout?.phase)
 }
 
 pub fn a_switchover_during_a_repair_drains_once_and_starts_the_heir_once(lab: &mut Lab) {

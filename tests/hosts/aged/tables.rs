@@ -42,6 +42,20 @@ pub fn a_power_loss_hides_no_new_topic_or_queue_and_brings_back_no_removed_one(l
     assert_eq!(["Widened", "Shrunk", "Deleted"].map(queues), [Some((8, 8)), Some((1, 1)), None]);
 }
 
+/// The controllers may elect it before its broker has copied them.
+pub fn a_resynced_member_starts_with_its_masters_topics_and_offsets(lab: &mut Lab) {
+    widen(lab, "Known");
+    until_readable(lab, lab.master_of(GROUP), "Known");
+    let (vm, unit) = (lab.host(slave_host(lab)), format!("rocketmq-{GROUP}"));
+    let old = [vm.property(&unit, "MainPID"), "0".to_owned()];
+    let mut resync = vm.begin(&["rocketmq-agent", "resync", GROUP, "--yes", "--wait"]);
+    until(LONG, "the next process runs", || !old.contains(&vm.property(&unit, "MainPID")));
+    let table = |name| vm.read(&format!("/{DATA}/{GROUP}/store/config/{name}.json"));
+    assert!(table("topics").contains("Known") && table("consumerOffset").contains("Known@KnownReader"));
+    assert!(resync.wait().unwrap().success());
+    lab.until_ready();
+}
+
 pub fn an_election_hides_no_new_queue(lab: &mut Lab) {
     let (host, heir) = (lab.master_of(GROUP), slave_host(lab));
     create(lab, GROUP, "Widened");
