@@ -29,6 +29,7 @@ GRPC_CLIENT := $(DIST)/grpc-client/GrpcClient.class
 GO_CLIENT := $(DIST)/go-client
 CLIENTS := $(VERSIONS:%=$(DIST)/client-%/Client.class)
 WORKLOADS := $(VERSIONS:%=$(DIST)/client-%/Workload.class)
+MORE_WORKLOADS := $(DIST)/client-5.5.1/Workload.class
 MORE_CLIENTS := $(MORE_VERSIONS:%=$(DIST)/client-%/Client.class)
 
 # The released commits whose clusters must survive an upgrade.
@@ -125,7 +126,7 @@ $(CLIENTS) $(MORE_CLIENTS): $(DIST)/client-%/Client.class: tests/java/Client.jav
 	unzip -q -j $(word 2,$^) '*/lib/*.jar' -d $(@D)/lib
 	javac -nowarn -cp '$(@D)/lib/*' -d $(@D) $<
 
-$(WORKLOADS): $(DIST)/client-%/Workload.class: tests/java/Workload.java tests/java/Tenants.java tests/java/Throughput.java tests/java/Options.java $(DIST)/client-%/Client.class
+$(WORKLOADS) $(MORE_WORKLOADS): $(DIST)/client-%/Workload.class: tests/java/Workload.java tests/java/Tenants.java tests/java/Throughput.java tests/java/Options.java $(DIST)/client-%/Client.class
 	javac -nowarn -cp '$(@D)/lib/*:$(@D)' -d $(@D) $(filter %.java,$^)
 
 $(GRPC_CLIENT): tests/java/GrpcClient.java tests/java/GrpcWorkload.java
@@ -185,7 +186,7 @@ target/packages/%/built:
 	mv $(@D)/tree/target/packages/*.deb $(@D)
 	rm -rf $(@D)/tree && touch $@
 
-more: hosts-tools released $(MORE_CLIENTS) $(GO_CLIENT) ## What takes too long for `make test`; PARTS="starts aged" chooses from tests/more/parts.txt
+more: hosts-tools released $(MORE_CLIENTS) $(MORE_WORKLOADS) $(GO_CLIENT) ## What takes too long for `make test`; PARTS="starts aged" chooses from tests/more/parts.txt
 	@tests/setup.sh java8 repositories
 	tests/hosts/roots.sh
 	tests/hosts/repositories.sh

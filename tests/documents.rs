@@ -154,6 +154,7 @@ fn java() -> String {
          - **From Java 9 on:** `--add-opens=java.base/PACKAGE=ALL-UNNAMED` for {opened}.\n  \
          Without them, 4.7.0 does not start on Java 17. 4.9.4 starts, but deletes no expired file and does not start again\n  \
          after a crash. 5.5.0 needs none.\n\
+         - **Before Java 15:** brokers get `-XX:-UseBiasedLocking`, as with RocketMQ's own script.\n\
          - **Java 25** warns on the console about `sun.misc.Unsafe` and native access, which netty and others use. It works.\n"
     );
     text
@@ -165,7 +166,8 @@ const WITHOUT_WARNING: &str = "
 
 These were seen in 5.5.0. Other releases may have them too.
 
-- after transactional messages, an idle master uses a whole core until it restarts (apache/rocketmq#10966)
+- after transactional messages, an idle master uses a whole core until it restarts (apache/rocketmq#10966). From 5.5.1 on
+  the agent prevents that, at the cost of one more write for each transaction
 - a slave cannot copy consumer offsets, so the agent copies them (apache/rocketmq#10284); fixed in 5.5.1
 ";
 

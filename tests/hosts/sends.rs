@@ -28,8 +28,7 @@ const WARM_UP: f64 = 170_000.0;
 
 /// All rounds together write 21 GiB to each disk. `KEYS` adds lines to `[broker.config]`.
 pub fn lab(readme: Lab) -> Lab {
-    readme.vms.iter().for_each(|vm| vm.disk.replace(32 << 30));
-    readme.with_optimised_brokers().with_key(&crate::campaign::variable("KEYS").unwrap_or_default())
+    readme.with_disks(32).with_optimised_brokers().with_key(&crate::campaign::variable("KEYS").unwrap_or_default())
 }
 
 /// Starts a copy of an instance with the same JVM options, other ports, and its own folder on the same disk.
@@ -74,8 +73,6 @@ impl Meter {
 
     /// Returns sends a second, their p99 in milliseconds, and the number of failed sends.
     fn round(&mut self, namesrvs: &str, (senders, size): (u32, u32)) -> [f64; 3] {
-        // Otherwise this round would pay for the writes that ASYNC_FLUSH has put off in the last one.
-        rustix::fs::sync();
         writeln!(self.0.stdin.as_ref().unwrap(), "{namesrvs} {senders} {size}").unwrap();
         let figures = |line: String| line.split(' ').map(|it| it.parse().ok()).collect::<Option<Vec<f64>>>();
         self.1.by_ref().map(Result::unwrap).find_map(figures).unwrap().try_into().unwrap()
@@ -87,7 +84,11 @@ impl Meter {
         for number in 0..rounds {
             let mut turns = [(lab.namesrv_list(), &mut agents), (BY_HAND.to_owned(), &mut hands)];
             turns.rotate_left(number as usize % 2);
-            turns.into_iter().for_each(|(namesrvs, all)| all.push(self.round(&namesrvs, load)));
+            for (namesrvs, all) in turns {
+                // Otherwise this round would pay for the writes that ASYNC_FLUSH has put off in the last one.
+                rustix::fs::sync();
+                all.push(self.round(&namesrvs, load));
+            }
         }
         let what = format!("{state}, {} senders, {} KiB", load.0, load.1 >> 10);
         println!("  {what}: sends a second, p99, failed: agent {agents:.1?}, by hand {hands:.1?}");
@@ -97,6 +98,24 @@ impl Meter {
             row(&format!("{what}: {figure}"), &own, &beside, &format!("{:.2}", agent / hand), targets[at]);
         }
     }
+}
+
+/// `MINUTES` is its length.
+pub fn saturation_changes_no_state_and_lowers_no_master(lab: &mut Lab) {
+    lab.create_topic(TOPIC);
+    let (mut meter, began, mut rounds) = (Meter::start(lab), Instant::now(), Vec::new());
+    let states = || {
+        let all = lab.vms.iter().flat_map(|vm| lab.report(vm.name).unwrap().instances);
+        Vec::from_iter(all.map(|it| (it.instance, it.pid, it.state, it.state_since, it.sync_lowered, it.fences)))
+    };
+    let before = states();
+    while began.elapsed().as_secs() < u64::from(number("MINUTES", 30)) * 60 {
+        rounds.push(meter.round(&lab.namesrv_list(), LOADS[1]));
+        assert_eq!(states(), before, "after {:?}", began.elapsed());
+    }
+    let (rate, failed) = (median(rounds.iter().map(|it| it[0]).collect()), rounds.iter().map(|it| it[2]).sum::<f64>());
+    println!("  {} rounds, {rate:.0} sends a second in the median, {failed} failed", rounds.len());
+    assert!(rate > 0.0);
 }
 
 pub fn sends_beside_brokers_started_by_hand(lab: &mut Lab) {

@@ -109,6 +109,21 @@ pub fn only_a_master_that_spins_after_transactions_is_named(lab: &mut Lab) {
     }
 }
 
+pub fn a_master_of_5_5_1_rests_after_transactions_and_repeats_none(lab: &mut Lab) {
+    let mut clients = crate::workload::Workload::start(lab, "rest");
+    clients.tell("transactions");
+    clients.until_acknowledged_by("broker-b", 2000);
+    clients.all_is_delivered(lab);
+    let master = lab.broker("vm2", "broker-b");
+    let count = |topic| lab.wait(master.max_offset(topic, 0)).unwrap();
+    let halves = count("RMQ_SYS_TRANS_HALF_TOPIC");
+    // The probe needs 50 s to name it. The broker checks open transactions every 30 s, and stores each of them again.
+    never(Duration::from_secs(80), "it spins", || {
+        lab.instance("vm2", "broker-b").unwrap().warnings.iter().any(|it| it.id == "broker-spins")
+    });
+    assert!(halves > 0 && count("RMQ_SYS_TRANS_HALF_TOPIC") == halves);
+}
+
 /// No receiver of notifications may exist yet, because they make the agent look.
 pub fn a_silent_agent_is_dated_from_its_end_and_not_from_the_first_look(lab: &mut Lab) {
     lab.host("vm2").ok(&["systemctl", "stop", "rocketmq-agent"]);

@@ -13,7 +13,7 @@ use crate::{
         acl,
         flush::{self, Flush},
         online::{Live, OnlineKey, live, unnamed},
-        properties, timers,
+        properties, timers, transactions,
     },
     topology::{Host, Topology},
     vocabulary::{BrokerName, HostName, Role, Size, Version},
@@ -148,7 +148,7 @@ impl ExpectedBroker {
 
     /// Returns the lines of broker.conf that the agent adds. They are not in the fingerprint, so a new agent restarts
     /// no broker for them.
-    pub(super) fn added_lines(&self) -> String {
+    pub(super) fn added_lines(&self, version: Version) -> String {
         let flush = match Flush::of(&self.config) {
             _ if self.flushes_by_time() => flush::lines_of_slave(),
             _ if self.manages_flush => flush::lines(),
@@ -159,7 +159,8 @@ impl ExpectedBroker {
         let keys = [self.retries_timers.then_some(timers::RETRY.name()), skips.then_some(SKIPS_HANDSHAKE)];
         let batch = (self.manages_flush && !self.slaves().is_empty() && !self.config.contains_key(flush::BATCH.0))
             .then_some(flush::BATCH);
-        let keys = keys.into_iter().flatten().map(|key| (key, "true")).chain(batch);
+        let ends = transactions::UNBATCHED.into_iter().filter(|_| transactions::are_unbatched(version, &self.config));
+        let keys = keys.into_iter().flatten().map(|key| (key, "true")).chain(batch).chain(ends);
         keys.fold(flush, |lines, (key, value)| lines + &properties::line(key, value))
     }
 

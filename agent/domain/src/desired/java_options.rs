@@ -76,6 +76,11 @@ pub fn arguments(
     args
 }
 
+/// Returns the option that turns biased locking off, as runbroker.sh does. From Java 15 on it is off by default.
+pub fn locking(role: Role, java: u16) -> Option<String> {
+    (role.is_broker() && java < 15).then(|| "-XX:-UseBiasedLocking".to_owned())
+}
+
 /// Returns whether an option selects another collector than G1: `-XX:+UseZGC`, `-XX:+UseParallelGC` and others.
 fn is_another_collector(option: &str) -> bool {
     let name = option.strip_prefix("-XX:+Use").and_then(|name| name.strip_suffix("GC"));

@@ -91,6 +91,7 @@ impl<'t> Site<'t> {
             self.arguments(&part, &folders, with_room_for_threads(share, part.role, settings), settings);
         // Not in the fingerprint either, so that a new agent restarts nothing for them.
         arguments.splice(1..1, logback::option(self.version(&part), part.role));
+        arguments.splice(1..1, java_options::locking(part.role, self.facts.java.release));
         arguments.splice(1..1, tls::proxy_option(&settings.java_options).filter(|_| part.role == Role::Proxy));
         let mut launch = self.launch(&part, &folders, arguments, fingerprint);
         // Trimmed after the fingerprint, so that a new agent restarts nothing for a blank.
@@ -121,7 +122,7 @@ impl<'t> Site<'t> {
         let version = self.version(part);
         let mut text =
             if part.role == Role::Proxy { conf::json(version, &part.lines) } else { conf::text(&part.lines) };
-        text.extend(part.broker.as_ref().map(ExpectedBroker::added_lines));
+        text.extend(part.broker.as_ref().map(|broker| broker.added_lines(version)));
         let logback = logback::logback(version, part.role);
         let logback = logback.map(|(file, text)| RenderedFile::new(folders.conf().join(file), text));
         [RenderedFile::new(folders.conf().join(names(part.role).0), text)].into_iter().chain(logback).collect()
@@ -257,22 +258,41 @@ fn fingerprint(program: &Path, arguments: &[String], texts: impl Iterator<Item =
 #[allow(clippy::unwrap_used)]
 mod tests {
     use crate::{
-        desired::{HostFacts, Java, desired},
+        desired::{Desired, HostFacts, Java, desired},
         placement::place,
         topology::read,
         vocabulary::Size,
     };
 
+    /// `keys` continue the section `[broker]`.
+    fn host(version: &str, java: u16, keys: &str) -> Desired {
+        let cluster =
+            format!("[cluster]\nmode = \"single\"\n[rocketmq]\nversion = \"{version}\"\n[broker]\nheap = \"256M\"\n");
+        let topology = read(&format!("{cluster}{keys}\n[[host]]\nname = \"vm1\"\naddress = \"10.0.0.1\"\n")).unwrap();
+        let facts = HostFacts { memory: Size::mib(1024), java: Java { program: "/j".into(), release: java } };
+        desired(&topology, &place(&topology, None).unwrap(), &"vm1".parse().unwrap(), &facts).unwrap()
+    }
+
+    #[test]
+    fn a_broker_on_old_java_loses_biased_locking_without_a_restart() {
+        let both = [14, 15].map(|java| host("5.5.0", java, "").instances.pop().unwrap().launch);
+        assert_eq!(both.each_ref().map(|it| it.arguments.contains(&"-XX:-UseBiasedLocking".to_owned())), [true, false]);
+        assert_eq!(both[0].fingerprint, both[1].fingerprint);
+    }
+
+    #[test]
+    fn ends_of_transactions_are_unbatched_from_5_5_1_on_unless_the_file_has_a_key() {
+        let count = |(version, keys)| -> usize {
+            host(version, 17, keys).files.iter().map(|it| it.text.matches("transactionOp").count()).sum()
+        };
+        let own = "config.transactionOpMsgMaxSize = 100";
+        assert_eq!([("5.5.0", ""), ("5.5.1", ""), ("5.5.1", own)].map(count), [0, 2, 1]);
+    }
+
     #[test]
     fn a_small_broker_gets_more_direct_memory_at_its_next_start_and_no_restart() {
-        let [computed, before] = ["", "direct_memory = \"128M\"\n"].map(|direct| {
-            let cluster = "[cluster]\nmode = \"single\"\n[rocketmq]\nversion = \"5.5.0\"\n[broker]\nheap = \"256M\"\n";
-            let topology =
-                read(&format!("{cluster}{direct}[[host]]\nname = \"vm1\"\naddress = \"10.0.0.1\"\n")).unwrap();
-            let facts = HostFacts { memory: Size::mib(1024), java: Java { program: "/j".into(), release: 17 } };
-            let host = desired(&topology, &place(&topology, None).unwrap(), &"vm1".parse().unwrap(), &facts);
-            host.unwrap().instances.pop().unwrap().launch
-        });
+        let [computed, before] =
+            ["", "direct_memory = \"128M\""].map(|direct| host("5.5.0", 17, direct).instances.pop().unwrap().launch);
         assert!(computed.arguments.contains(&"-XX:MaxDirectMemorySize=1024m".to_owned()));
         assert!(before.arguments.contains(&"-XX:MaxDirectMemorySize=128m".to_owned()));
         assert_eq!(computed.fingerprint, before.fingerprint);

@@ -11,7 +11,7 @@ meanings! {
     "broker-spins":
         "After 5.3.3, one thread of a broker never sleeps from three seconds after a transaction until the next one." => "在 5.3.3 之后的版本中，从一次事务之后三秒到下一次事务，broker 的一个线程从不休眠。",
         "It takes a core. No message is affected." => "它占用一个核。消息不受影响。",
-        "A restart ends it until the next transaction. From 5.5.1 on, transactionOpBatchInterval = 2147483647 with transactionOpMsgMaxSize = 1 ends it, and costs one more write for each transaction. On 5.5.0 these keys can repeat messages." => "重启可以消除它，直到下一次事务。从 5.5.1 起，同时设置 transactionOpBatchInterval = 2147483647 和 transactionOpMsgMaxSize = 1 可以消除它，代价是每个事务多一次写入。在 5.5.0 上这两个键可能导致消息重复。";
+        "A restart ends it until the next transaction. From 5.5.1 on, the agent starts brokers with transactionOpBatchInterval = 2147483647 and transactionOpMsgMaxSize = 1, unless your file sets one of them. That prevents it for 24 days after each transaction. On 5.5.0 these keys can repeat messages." => "重启可以消除它，直到下一次事务。从 5.5.1 起，agent 用 transactionOpBatchInterval = 2147483647 和 transactionOpMsgMaxSize = 1 启动 broker，除非你的文件设置了其中一个。这样每次事务之后的 24 天内都不会出现。在 5.5.0 上这两个键可能导致消息重复。";
     "one-host":
         "A group that no agent runs has all its members at one IP address." => "不由 agent 运行的组，其成员都在同一个 IP 地址上。",
         "The loss of that host loses its messages." => "失去这台主机就会失去它的消息。",
