@@ -22,9 +22,10 @@ use rocketmq_agent_domain::{
     },
     language::Text,
     operations::{
+        course::step,
         finding,
         running::{self, Running},
-        step::{Amendment, Facts, Memory, Order, Step, Verb, step},
+        step::{Amendment, Facts, Memory, Order, Step, Verb},
     },
     register::{
         Entry,

@@ -2,11 +2,10 @@
 //! the sends meanwhile. A group is drained, stopped, given the other mode in one commit, and started. Admission prepares
 //! its stores. See `docs/decisions/0087-conversion.md`.
 
-mod file;
 #[cfg(test)]
 mod tests;
 
-pub use file::{NotConverted, OLDEST, Shift, Witness, outcome, with_broker_host, with_witness};
+pub use super::shift::{NotConverted, OLDEST, Shift, Witness, outcome, with_broker_host, with_witness};
 
 use super::{
     drain, finding,

@@ -2,7 +2,7 @@
 //! one. In: the committed file and placement. Out: the next ones, for one commit. Each host then carries out its own
 //! part. Pure.
 
-use super::conversion::{NotConverted, Shift};
+use super::shift::{NotConverted, Shift};
 use crate::{
     cluster_file::{renamed, without_group},
     placement::{

@@ -1,10 +1,11 @@
 //! New clusters, changes of a cluster's hosts, and of the masters of its groups.
 //!
-//! What a person asks for is in the committed document ([`running`]). Every agent calls [`step`] with that document and
+//! What a person asks for is in the committed document ([`running`]). Every agent calls [`course::step`] with that document and
 //! the hosts' reports, and does its own part of the answer. No step is recorded that the state can tell.
 
 pub mod balance;
 pub mod conversion;
+pub mod course;
 mod drain;
 pub mod finding;
 pub mod import;
@@ -19,6 +20,7 @@ pub mod removal;
 mod resync;
 mod retirement;
 pub mod running;
+mod shift;
 pub mod step;
 pub mod tails;
 #[cfg(test)]

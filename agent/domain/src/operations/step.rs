@@ -1,18 +1,15 @@
-//! The next step of an operation. In: the committed document, the hosts' reports, and what this agent has seen so far.
+//! The terms of an operation's step. In: the committed document, the hosts' reports, and what this agent has seen so far.
 //! Out: what to wait for, to order, to ask or to commit. Every agent takes the same step; the register makes one commit
 //! of theirs. An agent that restarts forgets its [`Memory`], which only makes it wait longer.
 
-use super::{
-    conversion, drain, finding, membership::Operation, moves, phases, precedence, resync, retirement, running::Running,
-    upgrade,
-};
+use super::{finding, membership::Operation};
 use crate::{
     health::{cluster::ClusterReport, quiescence::Puts, report::InstanceReport, turn::Phase},
     language::Text,
     placement::Placement,
     register::document::{
         Document,
-        intent::{Aim, Intent, Move, Outcome},
+        intent::{Aim, Intent, Move},
     },
     topology::Topology,
     vocabulary::{BrokerName, Cause, HostName, InstanceName, Role, Timestamp},
@@ -118,7 +115,7 @@ pub struct Memory {
     pub(super) puts: BTreeMap<BrokerName, Puts>,
     answers: BTreeMap<Question, (Timestamp, Option<Text>)>,
     /// Why the operation has failed. It stays failed until a majority can commit that.
-    failure: Option<Text>,
+    pub(super) failure: Option<Text>,
 }
 
 impl Memory {
@@ -130,6 +127,13 @@ impl Memory {
     /// Takes in why the operation cannot go on, such as a commit that is impossible.
     pub fn fail(&mut self, why: Text) -> &Text {
         self.failure.get_or_insert(why)
+    }
+
+    /// Begins all waits anew in another generation, except for the conditions with this prefix.
+    pub(super) fn enter(&mut self, generation: u64, lasting: &str) {
+        if std::mem::replace(&mut self.generation, generation) != generation {
+            self.timers.retain(|condition, _| condition.starts_with(lasting));
+        }
     }
 
     /// Returns a recent answer.
@@ -180,61 +184,6 @@ impl Pause {
 
 /// The last edit of an operation, or what comes before it.
 pub(super) type Progress = Result<Edit, Pause>;
-
-/// Returns the next step of an operation.
-pub fn step(operation: &Running, facts: &Facts<'_>, memory: &mut Memory) -> Step {
-    let generation = facts.document.generation();
-    if std::mem::replace(&mut memory.generation, generation) != generation {
-        memory.timers.retain(|condition, _| condition.starts_with(drain::FENCED));
-    }
-    let progress = match operation {
-        Running::Intent(intent) => of_intent(intent, facts, memory),
-        Running::Drain(host) | Running::Undrain(host) => drain::step(host, facts, memory),
-        Running::Promotion(group) | Running::NewGroup(group) => Err(moves::first_sends(group, facts).into()),
-    };
-    let (document, name) = (facts.document, operation.name());
-    Step::Commit(match (progress, operation) {
-        (Err(Pause::Wait(cause, orders)), _) => return Step::Wait(*cause, orders),
-        (Err(Pause::Ask(question)), _) => return Step::Ask(question),
-        (Err(Pause::Commit(next)), _) => {
-            let ((edit, aim), message) = (*next, text!("{name}: next step", "{name}：下一步"));
-            Amendment { edit, intents: precedence::with(document, &name, |it| it.aim = aim), message }
-        }
-        (Err(Pause::Failure(why)), Running::Intent(intent)) => precedence::ending(document, intent, memory.fail(why)),
-        (Err(Pause::Failure(why)), _) => return Step::Wait(finding::COMMIT.with(&[("why", &why)]), Vec::new()),
-        (Ok(edit), _) => {
-            let intents = precedence::with(document, &name, |it| it.outcome = Some(Outcome::Done));
-            Amendment { edit, intents, message: text!("{name} is done", "{name} 已完成") }
-        }
-    })
-}
-
-fn of_intent(intent: &Intent, facts: &Facts<'_>, memory: &mut Memory) -> Progress {
-    if let Some(why) = &memory.failure {
-        return Err(Pause::Failure(why.clone()));
-    }
-    let aim = &intent.aim;
-    let progress = match aim {
-        Aim::Switchover(_) | Aim::Rebalance(_) | Aim::Replace { .. } | Aim::RemoveHost { .. } => {
-            moves::step(aim, facts, memory)
-        }
-        Aim::Stop(boots) => phases::stop(boots, facts, memory),
-        Aim::Start(None) => phases::start(None, facts),
-        Aim::Start(Some(group)) => phases::start(Some(group), facts).and_then(|_| retirement::take_back(group, facts)),
-        Aim::Resync(it) if !it.waits => resync::step(it, facts),
-        // These take as long as consumers and restarts do. They have limits and ways out of their own.
-        Aim::RemoveGroup { group, leave_unread, is_read } => {
-            return retirement::step(group, *leave_unread, *is_read, facts, memory);
-        }
-        Aim::Resync(it) => return resync::step(it, facts),
-        Aim::Convert(mode) => return conversion::step(*mode, facts, memory),
-        Aim::Upgrade(it) => return upgrade::step(it, facts, memory),
-    };
-    match (memory.lasts("runs", true, PATIENCE, facts.now), progress) {
-        (true, Err(Pause::Wait(cause, _))) => Err(given_up(&cause, PATIENCE)),
-        (_, progress) => progress,
-    }
-}
 
 /// Returns the failure of a wait that has reached its limit.
 pub(super) fn given_up(cause: &Cause, limit: Duration) -> Pause {

@@ -4,11 +4,12 @@
 mod previews;
 
 use super::{
+    course::step,
     membership::Operation,
     phases,
     precedence::{self, OnTrial},
     running::Running,
-    step::{Amendment, Edit, Facts, Memory, Question, Step, Verb, step},
+    step::{Amendment, Edit, Facts, Memory, Question, Step, Verb},
     upgrade,
 };
 use crate::{

@@ -18,7 +18,7 @@ use rocketmq_agent_domain::{
     },
     language::Text,
     operations::{
-        finding,
+        course, finding,
         running::{self, Running},
         step::{self, Memory, Order, Question, Step, Verb},
     },
@@ -134,7 +134,7 @@ impl World {
 
     fn advance(&mut self, at: usize, operation: &Running, facts: &step::Facts<'_>, run: &mut Run) -> Cause {
         loop {
-            match step::step(operation, facts, &mut run.memory) {
+            match course::step(operation, facts, &mut run.memory) {
                 Step::Ask(question) => {
                     let found = self.answer(at, &question);
                     run.memory.answer(question, found, facts.now);

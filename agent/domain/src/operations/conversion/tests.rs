@@ -10,10 +10,11 @@ use crate::{
     },
     observed::ended::finding::HELD_BY_HAND,
     operations::{
+        course,
         membership::OperationError,
         precedence,
         running::Running,
-        step::{self, Amendment, Step},
+        step::{Amendment, Step},
     },
     placement::{PlacementError, place, timeline::Heirs},
     register::document::{Change, Content, Document, config_hosts, intent::Outcome},
@@ -123,7 +124,7 @@ impl Scene {
         let document = &self.document;
         let facts = Facts { now, clock: now, document, topology: &topology, report: &report, is_undrained: false };
         let intent = Running::Intent(Box::new(document.intents().next().unwrap().clone()));
-        let step = step::step(&intent, &facts, &mut self.memory);
+        let step = course::step(&intent, &facts, &mut self.memory);
         match step.clone() {
             Step::Commit(amendment) => self.commit(amendment),
             Step::Ask(question) => self.memory.answer(question, None, now),
