@@ -190,7 +190,8 @@ fn only_untrusted_opens_by_path() {
             .iter()
             .any(|it| path.strip_prefix(root()).unwrap().to_string_lossy().contains(it))
     };
-    for path in sources(&root().join("agent/src")).iter().filter(|it| !is_exempt(it)) {
+    let all = ["agent/src", "agent/git", "agent/remoting"].map(|it| sources(&root().join(it))).concat();
+    for path in all.iter().filter(|it| !is_exempt(it)) {
         for line in without_tests(&fs::read_to_string(path).unwrap()).lines() {
             let is_the_kernels = ["\"/proc", "\"/sys", "\"/dev"].iter().any(|it| line.contains(it));
             assert!(is_the_kernels || !opens.split(' ').any(|it| line.contains(it)), "{}: {line}", path.display());

@@ -7,7 +7,7 @@ mod read;
 mod source;
 
 pub use last_good::{LAST_GOOD, LastGood};
-pub use source::{DocumentSource, Login, Place, Remote, Repository, SshRepository};
+pub use source::{DocumentSource, Login, Place, Remote, Repository};
 
 use super::door;
 use crate::host::accounts::RunAs;

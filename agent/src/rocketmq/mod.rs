@@ -9,10 +9,10 @@ pub mod grpc;
 pub mod heir;
 pub mod masters;
 pub mod readers;
-pub mod remoting;
 pub mod routes;
 pub mod spans;
 pub mod tables;
-pub mod tls;
 pub mod unread;
 pub mod users;
+
+pub use rocketmq_agent_remoting::{self as remoting, tls};

@@ -2,7 +2,7 @@
 
 mod git;
 
-pub use git::{Remote, Repository, SshRepository};
+pub use git::{Remote, Repository};
 
 use super::{key, path};
 use git::Way;

@@ -1,9 +1,10 @@
-use super::{super::LONGEST_MESSAGE, git::SshError};
+use super::super::LONGEST_MESSAGE;
 use rocketmq_agent_domain::{
     language::Text,
     register::document::DocumentError,
     vocabulary::{Line, with_innermost},
 };
+use rocketmq_agent_git::GitError;
 use std::{io, path::PathBuf, time::Duration};
 
 /// Why a source provides no document, in words that say what to check.
@@ -78,21 +79,8 @@ pub enum SourceError {
     /// The server sends its clients to another one.
     #[error("{}", text!("{address} has moved to {to}. Write the new address in agent.toml", "{address} 已搬到 {to}。请在 agent.toml 中写上新地址"))]
     Moved { address: String, to: String },
-    /// The newest commit has more than a repository of configuration. The limit is in MiB.
-    #[error("{}", text!(
-        "its newest commit is larger than {_0} MiB. Keep the cluster file in a smaller repository",
-        "它的最新提交超过 {_0} MiB。请把集群文件放到较小的仓库"
-    ))]
-    TooLarge(usize),
-    /// No SSH connection was made, or it broke.
     #[error(transparent)]
-    Ssh(#[from] SshError),
-    /// A Git server gave an unexpected answer, or its repository is damaged.
-    #[error("{}", text!("Git cannot fetch from it", "Git 无法从那里获取"))]
-    Git(#[from] gix::Error),
-    /// The Git repository cannot be read.
-    #[error("{0}")]
-    Repository(Text),
+    Git(#[from] GitError),
     /// The stored data is damaged, or is not a document.
     #[error("{}", text!("the data there is not a valid document", "那里的数据不是有效的文档"))]
     Document(#[from] DocumentError),

@@ -1,17 +1,19 @@
 //! `git = …`: where a Git repository is, and how to log in there.
 
 use super::{address, path};
-use gix::url::{self, Scheme};
 use reqwest::Url;
 use rocketmq_agent_domain::{
     cluster_file::{At, Section},
     language::Text,
 };
-use std::{fmt, path::PathBuf};
+use rocketmq_agent_git::{
+    SSH_PORT, SshRepository,
+    url::{self, Scheme},
+};
+use std::path::PathBuf;
 
 /// The user of nearly all Git servers.
 const USER: &str = "git";
-const PORT: u16 = 22;
 /// The host keys that are known to all accounts of a host.
 const KNOWN_HOSTS: &str = "/etc/ssh/ssh_known_hosts";
 
@@ -29,29 +31,6 @@ pub enum Repository {
 pub enum Remote {
     Https(Url),
     Ssh(SshRepository),
-}
-
-#[derive(Debug, Clone, PartialEq, Eq)]
-pub struct SshRepository {
-    pub user: String,
-    pub host: String,
-    pub port: u16,
-    /// The path on the server. It may start with `~`.
-    pub path: String,
-    /// The private key of this host. Nobody else may read it.
-    pub deploy_key: PathBuf,
-    /// The file with the server's public key, in the format of OpenSSH.
-    pub known_hosts: PathBuf,
-}
-
-impl fmt::Display for SshRepository {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let Self { user, host, port, path, .. } = self;
-        let (open, close) = if host.contains(':') { ("[", "]") } else { ("", "") };
-        let port = if *port == PORT { String::new() } else { format!(":{port}") };
-        let slash = if path.starts_with('/') { "" } else { "/" };
-        write!(f, "ssh://{user}@{open}{host}{close}{port}{slash}{path}")
-    }
 }
 
 /// How a source is reached. It decides which keys a section may have.
@@ -91,7 +70,7 @@ fn is_web(text: &str) -> bool {
 }
 
 /// Reads `ssh://user@host:port/path` and `user@host:path`.
-fn ssh(text: &str) -> Option<gix::Url> {
+fn ssh(text: &str) -> Option<url::Url> {
     url::parse(text).ok().filter(|url| url.scheme == Scheme::Ssh && url.host().is_some_and(|host| !host.is_empty()))
 }
 
@@ -118,7 +97,7 @@ pub(super) fn repository(section: &Section<'_, '_>, At { value, at }: At<String>
     Some(Repository::Here(repository))
 }
 
-fn behind_ssh(section: &Section<'_, '_>, url: &gix::Url, at: usize) -> Option<SshRepository> {
+fn behind_ssh(section: &Section<'_, '_>, url: &url::Url, at: usize) -> Option<SshRepository> {
     if url.password().is_some() {
         // The address contains the password, so it must not be shown.
         let (what, fix) = (text!("contains a password", "其中有密码"), text!("use deploy_key", "请改用 deploy_key"));
@@ -135,7 +114,7 @@ fn behind_ssh(section: &Section<'_, '_>, url: &gix::Url, at: usize) -> Option<Ss
     Some(SshRepository {
         user: url.user().unwrap_or(USER).to_owned(),
         host: url.host()?.trim_matches(['[', ']']).to_owned(),
-        port: url.port.unwrap_or(PORT),
+        port: url.port.unwrap_or(SSH_PORT),
         path: on_server.to_string(),
         deploy_key: path(section, "deploy_key")?,
         known_hosts: path(section, "known_hosts").unwrap_or_else(|| KNOWN_HOSTS.into()),

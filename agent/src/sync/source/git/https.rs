@@ -1,12 +1,9 @@
 //! Git over HTTP (gitprotocol-http in Git's documentation): one GET for what the server can do, and one POST for each
 //! request.
 
-use super::{
-    super::{
-        SourceError,
-        web::{ANSWER, Web, body, send, shown, words},
-    },
-    pipe::{SILENCE, Wire},
+use super::super::{
+    SourceError,
+    web::{ANSWER, Web, body, send, shown, words},
 };
 use crate::config::settings;
 use bytes::Bytes;
@@ -14,6 +11,7 @@ use reqwest::{
     Client, RequestBuilder, Response, StatusCode, Url,
     header::{ACCEPT, CONTENT_TYPE},
 };
+use rocketmq_agent_git::{GitError, SILENCE, Wire};
 
 const GREETING: &str = "/info/refs?service=git-upload-pack";
 /// Servers of the protocol's first version begin with it.
@@ -66,16 +64,19 @@ impl Https {
         // A media type may have parameters, and its case does not count (RFC 9110, 8.3.1).
         let kind = answer.headers().get(CONTENT_TYPE).and_then(|kind| kind.to_str().ok()?.split(';').next());
         if kind.is_none_or(|kind| !kind.trim().eq_ignore_ascii_case(wanted)) {
-            return Err(SourceError::Repository(text!(
+            return Err(GitError::Repository(text!(
                 "{address} is not a Git repository. Copy the address that `git clone` takes",
                 "{address} 不是 Git 仓库。请复制 `git clone` 所用的地址"
-            )));
+            ))
+            .into());
         }
         Ok(answer)
     }
 }
 
 impl Wire for Https {
+    type Error = SourceError;
+
     async fn send(&mut self, part: &[u8]) -> Result<(), SourceError> {
         self.request.extend_from_slice(part);
         Ok(())

@@ -4,24 +4,15 @@
 //! in the repository becomes a path on this host.
 
 use super::{
-    super::SourceError,
-    file_in, full_name,
+    super::{SourceError, web::secret},
     https::Https,
-    no_branch,
-    pipe::{Pipe, SILENCE, Wire, too_large},
-    server::Server,
-    ssh::Ssh,
 };
 use crate::{
     config::settings::{self, DocumentSource},
     host::{files, untrusted},
 };
-use gix::ObjectId;
-use gix_protocol::transport::{
-    Protocol,
-    client::git::{ConnectMode, blocking_io::Connection},
-};
 use rocketmq_agent_domain::language::Text;
+use rocketmq_agent_git::{GitError, ObjectId, Pipe, SILENCE, Server, Ssh, Wire, too_large};
 use std::{
     ffi::OsStr,
     path::{Path, PathBuf},
@@ -75,7 +66,7 @@ impl Remote {
         thread::Builder::new().name("git".to_owned()).spawn(look).map_err(|error| failed(&error))?;
         self.last = answered.await.map_err(|error| failed(&error))??;
         match &self.last {
-            Some(found) if found.is_too_large => Err(too_large()),
+            Some(found) if found.is_too_large => Err(too_large().into()),
             found => Ok(found.as_ref().and_then(|found| found.file.clone())),
         }
     }
@@ -84,33 +75,28 @@ impl Remote {
         let runtime = runtime::Builder::new_current_thread().enable_all().build().map_err(|error| failed(&error))?;
         let found = match &self.at {
             settings::Remote::Https(url) => self.talk(&runtime, Https::connect(url, &self.settings), wanted),
-            settings::Remote::Ssh(ssh) => self.talk(&runtime, Ssh::connect(ssh), wanted),
+            settings::Remote::Ssh(ssh) => self.talk(&runtime, Ssh::connect(ssh, &secret(&ssh.deploy_key)?), wanted),
         };
         // It would otherwise wait for a host name that is still being looked up.
         runtime.shutdown_background();
         found
     }
 
-    fn talk<W: Wire>(
+    fn talk<W: Wire<Error: Into<SourceError>>>(
         &self,
         runtime: &Runtime,
-        connect: impl Future<Output = Result<W, SourceError>>,
+        connect: impl Future<Output = Result<W, W::Error>>,
         wanted: &Wanted,
     ) -> Result<Option<Found>, SourceError> {
         let wire = runtime.block_on(async { timeout(SILENCE, connect).await });
-        let wire = wire.map_err(|_| SourceError::Silent { address: self.address.clone(), patience: SILENCE })??;
-        let pipe = Pipe::new(runtime, &self.address, wire);
-        self.newest(&pipe, wanted).map_err(|error| pipe.failure().unwrap_or(error))
+        let wire = wire.map_err(|_| SourceError::Silent { address: self.address.clone(), patience: SILENCE })?;
+        let pipe = Pipe::new(runtime, &self.address, wire.map_err(Into::into)?);
+        self.newest(&pipe, wanted).map_err(|error| pipe.failure().map_or(error, Into::into))
     }
 
     fn newest<W: Wire>(&self, pipe: &Pipe<'_, W>, wanted: &Wanted) -> Result<Option<Found>, SourceError> {
-        let (mode, nobody) = (ConnectMode::Process, None::<(&str, _)>);
-        let connection = Connection::new(pipe.clone(), pipe.clone(), Protocol::V2, "", nobody, mode, false);
-        let mut server = Server::greet(connection)?;
-        let reference = wanted.branch.as_deref().map_or_else(|| "HEAD".to_owned(), full_name);
-        let Some(commit) = server.commit(&reference)? else {
-            return wanted.branch.as_deref().map_or(Ok(None), |branch| Err(no_branch(branch)));
-        };
+        let mut server = Server::greet(pipe)?;
+        let Some(commit) = server.newest(wanted.branch.as_deref())? else { return Ok(None) };
         if let Some(last) = self.last.as_ref().filter(|last| last.commit == commit) {
             return Ok(Some(last.clone()));
         }
@@ -118,8 +104,7 @@ impl Remote {
         self.clean()?;
         let folder = self.state_dir.join(FOLDER);
         files::make_directory(&folder, 0o700, None).map_err(|error| failed(&error))?;
-        let read = server.download(commit, &folder).map_err(SourceError::from);
-        let read = read.and_then(|repository| file_in(&repository, commit, &wanted.path));
+        let read = server.file(commit, &wanted.path, &folder);
         self.clean()?;
         let is_too_large = pipe.is_too_large();
         Ok(Some(Found { commit, file: if is_too_large { None } else { read? }, is_too_large }))
@@ -133,5 +118,5 @@ impl Remote {
 }
 
 fn failed(error: &dyn std::error::Error) -> SourceError {
-    SourceError::Repository(Text::of(error))
+    GitError::Repository(Text::of(error)).into()
 }

@@ -284,7 +284,7 @@ struct OffsetTable {
 #[allow(clippy::unwrap_used, clippy::panic)]
 mod tests {
     use super::*;
-    use crate::rocketmq::remoting::{
+    use crate::{
         Malformation, OnlineKey, RemotingCommand,
         scripted_peer::{ScriptedPeer, answer_to},
     };

@@ -61,7 +61,7 @@ impl fmt::Display for Perm {
 #[allow(clippy::unwrap_used, clippy::panic)]
 mod tests {
     use super::*;
-    use crate::rocketmq::remoting::json;
+    use crate::json;
 
     #[test]
     fn a_route_of_4_7_0_with_bare_keys_is_read() {

@@ -104,7 +104,7 @@ impl From<HaBody> for HaStatus {
 #[allow(clippy::unwrap_used, clippy::panic)]
 mod tests {
     use super::*;
-    use crate::rocketmq::remoting::json;
+    use crate::json;
 
     fn status(body: &str) -> HaStatus {
         json::from_slice::<HaBody>(body.as_bytes()).unwrap().into()

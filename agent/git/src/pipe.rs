@@ -1,7 +1,7 @@
 //! Lets gix talk to a Git server. gix reads and writes one after the other and waits meanwhile, as if the server were a
 //! program beside it. The limits are here: for each silence, for the whole conversation, and for what is downloaded.
 
-use super::super::SourceError;
+use crate::GitError;
 use bytes::Bytes;
 use std::{
     cell::RefCell,
@@ -12,25 +12,27 @@ use std::{
 use tokio::{runtime::Runtime, time::timeout};
 
 /// The longest wait for the next part of an answer. Servers report progress more often.
-pub(super) const SILENCE: Duration = Duration::from_secs(10);
+pub const SILENCE: Duration = Duration::from_secs(10);
 /// The longest conversation.
 const LONGEST: Duration = Duration::from_secs(60);
 /// The most that one conversation may download.
 const LARGEST: usize = 64 << 20;
 
 /// A connection to `git-upload-pack` on a server.
-pub(super) trait Wire {
+pub trait Wire {
+    type Error: From<GitError>;
+
     /// Sends a part of a request.
-    async fn send(&mut self, part: &[u8]) -> Result<(), SourceError>;
+    fn send(&mut self, part: &[u8]) -> impl Future<Output = Result<(), Self::Error>>;
 
     /// Returns the next part of the answer, or None at its end.
-    async fn receive(&mut self) -> Result<Option<Bytes>, SourceError>;
+    fn receive(&mut self) -> impl Future<Output = Result<Option<Bytes>, Self::Error>>;
 }
 
 /// Both ends of a conversation, as gix wants them. A clone is the same conversation.
-pub(super) struct Pipe<'r, W>(Rc<RefCell<Conversation<'r, W>>>);
+pub struct Pipe<'r, W: Wire>(Rc<RefCell<Conversation<'r, W>>>);
 
-struct Conversation<'r, W> {
+struct Conversation<'r, W: Wire> {
     runtime: &'r Runtime,
     address: &'r str,
     wire: W,
@@ -38,10 +40,10 @@ struct Conversation<'r, W> {
     /// What has arrived and was not read yet.
     rest: Bytes,
     downloaded: usize,
-    failure: Option<SourceError>,
+    failure: Option<W::Error>,
 }
 
-impl<W> Clone for Pipe<'_, W> {
+impl<W: Wire> Clone for Pipe<'_, W> {
     fn clone(&self) -> Self {
         Self(Rc::clone(&self.0))
     }
@@ -55,7 +57,7 @@ impl<'r, W: Wire> Pipe<'r, W> {
     }
 
     /// Returns why the conversation failed, if the connection is the cause. gix reports it without our words.
-    pub fn failure(&self) -> Option<SourceError> {
+    pub fn failure(&self) -> Option<W::Error> {
         self.0.borrow_mut().failure.take()
     }
 
@@ -65,21 +67,21 @@ impl<'r, W: Wire> Pipe<'r, W> {
     }
 }
 
-pub(super) fn too_large() -> SourceError {
-    SourceError::TooLarge(LARGEST >> 20)
+pub fn too_large() -> GitError {
+    GitError::TooLarge(LARGEST >> 20)
 }
 
 impl<W: Wire> Conversation<'_, W> {
     /// Runs one step of the connection within the limits.
-    fn step<T>(&mut self, step: impl AsyncFnOnce(&mut W) -> Result<T, SourceError>) -> io::Result<T> {
+    fn step<T>(&mut self, step: impl AsyncFnOnce(&mut W) -> Result<T, W::Error>) -> io::Result<T> {
         let left = self.until.saturating_duration_since(Instant::now());
         let done = self.runtime.block_on(async { timeout(left.min(SILENCE), step(&mut self.wire)).await });
         let patience = if left > SILENCE { SILENCE } else { LONGEST };
-        done.unwrap_or_else(|_| Err(SourceError::Silent { address: self.address.to_owned(), patience }))
+        done.unwrap_or_else(|_| Err(GitError::Silent { address: self.address.to_owned(), patience }.into()))
             .map_err(|error| self.fail(error))
     }
 
-    fn fail(&mut self, error: SourceError) -> io::Error {
+    fn fail(&mut self, error: W::Error) -> io::Error {
         self.failure = Some(error);
         io::ErrorKind::ConnectionAborted.into()
     }
@@ -89,7 +91,7 @@ impl<W: Wire> Conversation<'_, W> {
             let Some(part) = self.step(async |wire| wire.receive().await)? else { return Ok(()) };
             self.downloaded += part.len();
             if self.downloaded > LARGEST {
-                return Err(self.fail(too_large()));
+                return Err(self.fail(too_large().into()));
             }
             self.rest = part;
         }
@@ -127,11 +129,13 @@ mod tests {
     struct Endless(Bytes);
 
     impl Wire for Endless {
-        async fn send(&mut self, _: &[u8]) -> Result<(), SourceError> {
-            Err(SourceError::ReadOnly)
+        type Error = GitError;
+
+        async fn send(&mut self, _: &[u8]) -> Result<(), GitError> {
+            Err(GitError::Repository("closed".into()))
         }
 
-        async fn receive(&mut self) -> Result<Option<Bytes>, SourceError> {
+        async fn receive(&mut self) -> Result<Option<Bytes>, GitError> {
             Ok(Some(self.0.clone()))
         }
     }
@@ -142,10 +146,10 @@ mod tests {
         let mut pipe = Pipe::new(&runtime, "git.example.com", Endless(vec![7; 1 << 20].into()));
         let copied = io::copy(&mut pipe.clone(), &mut io::sink());
         assert_eq!(copied.unwrap_err().kind(), io::ErrorKind::ConnectionAborted);
-        let why = pipe.failure().unwrap().in_words().to_string();
+        let why = pipe.failure().unwrap().to_string();
         assert!(why.contains("larger than 64 MiB"), "{why}");
         pipe.write_all(b"0000").unwrap_err();
-        assert!(matches!(pipe.failure(), Some(SourceError::ReadOnly)));
+        assert!(matches!(pipe.failure(), Some(GitError::Repository(_))));
         assert!(pipe.failure().is_none());
     }
 }

@@ -1,7 +1,7 @@
 #![allow(clippy::unwrap_used, clippy::panic)]
 
 use super::*;
-use crate::rocketmq::remoting::scripted_peer::{HANDSHAKE, ScriptedPeer, TlsMode, answer_to};
+use crate::scripted_peer::{HANDSHAKE, ScriptedPeer, TlsMode, answer_to};
 use std::sync::atomic::{AtomicUsize, Ordering};
 use tokio::net::TcpListener;
 

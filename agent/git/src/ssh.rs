@@ -1,10 +1,6 @@
 //! Git over SSH: the agent logs in with its deploy key and starts `git-upload-pack` on the server.
 
-use super::{
-    super::{SourceError, web::secret},
-    pipe::Wire,
-};
-use crate::config::settings::SshRepository;
+use crate::{GitError, Wire};
 use bytes::Bytes;
 use rocketmq_agent_domain::vocabulary::Line;
 use russh::{
@@ -15,17 +11,36 @@ use russh::{
         known_hosts::known_host_keys_path,
     },
 };
-use std::{
-    io,
-    path::{Path, PathBuf},
-    sync::Arc,
-    time::Duration,
-};
+use std::{fmt, io, path::PathBuf, sync::Arc, time::Duration};
 use tokio::{net::TcpStream, time::timeout};
 
+pub const SSH_PORT: u16 = 22;
 const CONNECT: Duration = Duration::from_secs(3);
 /// The most that is kept of what the server's program says beside its answer, in bytes.
 const LONGEST_WORDS: usize = 4096;
+
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct SshRepository {
+    pub user: String,
+    pub host: String,
+    pub port: u16,
+    /// The path on the server. It may start with `~`.
+    pub path: String,
+    /// The private key of this host. Nobody else may read it.
+    pub deploy_key: PathBuf,
+    /// The file with the server's public key, in the format of OpenSSH.
+    pub known_hosts: PathBuf,
+}
+
+impl fmt::Display for SshRepository {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let Self { user, host, port, path, .. } = self;
+        let (open, close) = if host.contains(':') { ("[", "]") } else { ("", "") };
+        let port = if *port == SSH_PORT { String::new() } else { format!(":{port}") };
+        let slash = if path.starts_with('/') { "" } else { "/" };
+        write!(f, "ssh://{user}@{open}{host}{close}{port}{slash}{path}")
+    }
+}
 
 /// Why there is no SSH connection.
 #[derive(Debug, thiserror::Error)]
@@ -70,7 +85,7 @@ pub enum SshError {
     Broken(#[from] russh::Error),
 }
 
-pub(super) struct Ssh {
+pub struct Ssh {
     channel: Channel<Msg>,
     /// The connection lasts as long as this.
     _session: Handle<Door>,
@@ -79,8 +94,10 @@ pub(super) struct Ssh {
 }
 
 impl Ssh {
-    pub async fn connect(at: &SshRepository) -> Result<Self, SourceError> {
-        let key = key(&at.deploy_key)?;
+    /// `key` is the content of the deploy key's file.
+    pub async fn connect(at: &SshRepository, key: &str) -> Result<Self, GitError> {
+        let key = decode_secret_key(key, None).ok().filter(|key| key.algorithm() == Algorithm::Ed25519);
+        let key = key.ok_or_else(|| SshError::Key { path: at.deploy_key.clone() })?;
         let unreachable = |source| SshError::Unreachable { host: at.host.clone(), port: at.port, source };
         let stream = timeout(CONNECT, TcpStream::connect((at.host.as_str(), at.port))).await;
         let stream = stream.map_err(|late| unreachable(late.into())).and_then(|stream| stream.map_err(unreachable))?;
@@ -103,18 +120,14 @@ impl Ssh {
     }
 }
 
-fn key(path: &Path) -> Result<PrivateKey, SourceError> {
-    let key = decode_secret_key(&secret(path)?, None).ok();
-    let key = key.filter(|key| key.algorithm() == Algorithm::Ed25519);
-    Ok(key.ok_or_else(|| SshError::Key { path: path.to_owned() })?)
-}
-
 impl Wire for Ssh {
-    async fn send(&mut self, part: &[u8]) -> Result<(), SourceError> {
+    type Error = GitError;
+
+    async fn send(&mut self, part: &[u8]) -> Result<(), GitError> {
         Ok(self.channel.data_bytes(part.to_vec()).await.map_err(SshError::from)?)
     }
 
-    async fn receive(&mut self) -> Result<Option<Bytes>, SourceError> {
+    async fn receive(&mut self) -> Result<Option<Bytes>, GitError> {
         loop {
             match self.channel.wait().await {
                 Some(ChannelMsg::Data { data }) => return Ok(Some(data)),
@@ -150,7 +163,7 @@ fn judge(at: &SshRepository, key: &PublicKey) -> Result<(), SshError> {
         return Ok(());
     }
     let (host, known_hosts) = (at.host.clone(), at.known_hosts.clone());
-    let name = if at.port == 22 { host.clone() } else { format!("[{host}]:{}", at.port) };
+    let name = if at.port == SSH_PORT { host.clone() } else { format!("[{host}]:{}", at.port) };
     let mut bare = key.clone();
     bare.set_comment("");
     let line = format!("{name} {}", bare.to_openssh().map_err(russh::Error::from)?.trim());

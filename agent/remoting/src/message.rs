@@ -245,7 +245,7 @@ impl Broker {
 #[allow(clippy::unwrap_used, clippy::panic)]
 mod tests {
     use super::*;
-    use crate::rocketmq::remoting::{
+    use crate::{
         Client,
         scripted_peer::{ScriptedPeer, answer_to},
     };

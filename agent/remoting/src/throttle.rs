@@ -48,7 +48,7 @@ impl Throttle {
 #[allow(clippy::unwrap_used)]
 mod tests {
     use super::*;
-    use crate::rocketmq::remoting::{
+    use crate::{
         Client, Request,
         scripted_peer::{ScriptedPeer, answer_to},
     };

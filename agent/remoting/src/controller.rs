@@ -177,7 +177,7 @@ impl Controller {
 #[allow(clippy::unwrap_used)]
 mod tests {
     use super::*;
-    use crate::rocketmq::remoting::scripted_peer::{ScriptedPeer, answer_to};
+    use crate::scripted_peer::{ScriptedPeer, answer_to};
 
     const TIMEOUT: Duration = Duration::from_secs(20);
 

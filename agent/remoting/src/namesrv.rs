@@ -206,7 +206,7 @@ impl NameServer {
 #[allow(clippy::unwrap_used, clippy::panic)]
 mod tests {
     use super::*;
-    use crate::rocketmq::remoting::{
+    use crate::{
         json,
         scripted_peer::{ScriptedPeer, answer_to},
     };

@@ -1,6 +1,10 @@
 //! What the agent asks a Git server for, in Git's own protocol: the commit of a branch, and that commit without its
 //! history.
 
+use crate::{
+    GitError, Pipe, Wire,
+    commit::{file_in, full_name, no_branch},
+};
 use gix::{
     ObjectId, Repository, Result, ThreadSafeRepository, create, hash, objs::find::Never, open, utils::progress::Discard,
 };
@@ -13,7 +17,10 @@ use gix_protocol::{
     ls_refs::RefPrefixes,
     transport::{
         Protocol, Service,
-        client::{Capabilities, blocking_io::Transport},
+        client::{
+            Capabilities,
+            git::{ConnectMode, blocking_io::Connection},
+        },
     },
 };
 use rocketmq_agent_domain::register::document::LONGEST;
@@ -23,13 +30,15 @@ use std::{num::NonZeroU32, path::Path, sync::atomic::AtomicBool};
 const LARGEST_OBJECT: usize = 64 << 20;
 
 /// A `git-upload-pack` that has introduced itself.
-pub(super) struct Server<T> {
-    connection: T,
+pub struct Server<'r, W: Wire> {
+    connection: Connection<Pipe<'r, W>, Pipe<'r, W>>,
     handshake: Handshake,
 }
 
-impl<T: Transport> Server<T> {
-    pub fn greet(mut connection: T) -> Result<Self> {
+impl<'r, W: Wire> Server<'r, W> {
+    pub fn greet(pipe: &Pipe<'r, W>) -> std::result::Result<Self, GitError> {
+        let (mode, host) = (ConnectMode::Process, None::<(&str, _)>);
+        let mut connection = Connection::new(pipe.clone(), pipe.clone(), Protocol::V2, "", host, mode, false);
         let nobody = |_| Ok(None);
         let mut handshake =
             gix_protocol::handshake(&mut connection, Service::UploadPack, nobody, Vec::new(), &mut Discard)?;
@@ -39,9 +48,27 @@ impl<T: Transport> Server<T> {
         Ok(Self { connection, handshake })
     }
 
+    /// Returns the newest commit of a branch, or of HEAD; `None` if HEAD has none yet.
+    pub fn newest(&mut self, branch: Option<&str>) -> std::result::Result<Option<ObjectId>, GitError> {
+        match (self.commit(&branch.map_or_else(|| "HEAD".to_owned(), full_name))?, branch) {
+            (None, Some(branch)) => Err(no_branch(branch)),
+            (commit, _) => Ok(commit),
+        }
+    }
+
+    /// Returns a file of a commit, which it downloads into an empty folder.
+    pub fn file(
+        &mut self,
+        commit: ObjectId,
+        path: &str,
+        folder: &Path,
+    ) -> std::result::Result<Option<Vec<u8>>, GitError> {
+        file_in(&self.download(commit, folder)?, commit, path)
+    }
+
     /// Returns the commit that a reference points to. Servers of the protocol's first version have listed all references
     /// by now.
-    pub fn commit(&mut self, reference: &str) -> Result<Option<ObjectId>> {
+    fn commit(&mut self, reference: &str) -> Result<Option<ObjectId>> {
         let refs = match self.handshake.refs.take() {
             Some(refs) => refs,
             None => {
@@ -56,7 +83,7 @@ impl<T: Transport> Server<T> {
     }
 
     /// Downloads a commit without its history into an empty folder, which becomes a bare repository.
-    pub fn download(&mut self, commit: ObjectId, folder: &Path) -> Result<Repository> {
+    fn download(&mut self, commit: ObjectId, folder: &Path) -> Result<Repository> {
         let (created, opened) = (create::Options::default(), open::Options::isolated());
         let repository = ThreadSafeRepository::init_opts(folder, create::Kind::Bare, created, opened)?;
         let packs = folder.join("objects/pack");

@@ -26,7 +26,7 @@ use tokio::{
 use tokio_util::codec::{Encoder, FramedRead};
 
 use super::{FrameCodec, FrameError, RemotingCommand};
-use crate::rocketmq::tls;
+use crate::tls;
 
 /// Number of calls that can wait in the channel. Further callers wait until there is room.
 const QUEUED_CALLS: usize = 16;
@@ -174,7 +174,7 @@ async fn serve(
 #[allow(clippy::unwrap_used, clippy::panic)]
 mod tests {
     use super::*;
-    use crate::rocketmq::remoting::scripted_peer::{ScriptedPeer, answer_to};
+    use crate::scripted_peer::{ScriptedPeer, answer_to};
     use tokio::io::AsyncReadExt;
 
     const LONG: std::time::Duration = std::time::Duration::from_secs(20);

@@ -76,24 +76,10 @@ impl ServerCertVerifier for Anyone {
 
 #[cfg(test)]
 #[allow(clippy::unwrap_used)]
-pub(crate) mod tests {
+mod tests {
     use super::*;
-    use rustls::{ServerConfig, pki_types::PrivatePkcs8KeyDer};
+    use crate::scripted_peer::stranger;
     use tokio::{io::AsyncWriteExt, net::TcpListener};
-    use tokio_rustls::TlsAcceptor;
-
-    /// Presents a self-signed certificate with another host's name.
-    pub(crate) fn stranger() -> TlsAcceptor {
-        let key = rcgen::KeyPair::generate().unwrap();
-        let certificate =
-            rcgen::CertificateParams::new(vec!["elsewhere".to_owned()]).unwrap().self_signed(&key).unwrap();
-        let key = PrivatePkcs8KeyDer::from(key.serialize_der());
-        let builder = ServerConfig::builder_with_provider(Arc::new(ring::default_provider()));
-        let builder = builder.with_safe_default_protocol_versions().unwrap().with_no_client_auth();
-        let mut config = builder.with_single_cert(vec![certificate.der().clone()], key.into()).unwrap();
-        config.alpn_protocols = vec![b"h2".to_vec()];
-        TlsAcceptor::from(Arc::new(config))
-    }
 
     #[tokio::test]
     async fn whoever_speaks_tls_is_spoken_to_and_who_does_not_is_an_error() {

@@ -5,31 +5,32 @@ use std::sync::{Arc, Mutex};
 
 use bytes::BytesMut;
 use futures_util::StreamExt;
+use rustls::{ServerConfig, crypto::ring, pki_types::PrivatePkcs8KeyDer};
 use tokio::{
     io::{AsyncRead, AsyncWrite, AsyncWriteExt, split},
     net::{TcpListener, TcpStream},
     task::JoinHandle,
 };
+use tokio_rustls::TlsAcceptor;
 use tokio_util::codec::{Encoder, FramedRead};
 
 use super::{FrameCodec, RemotingCommand};
-use crate::rocketmq::tls::tests::stranger;
 
 /// A listener that runs a script on each connection. Dropping it stops the listener.
-pub(crate) struct ScriptedPeer {
-    pub(crate) address: String,
+pub struct ScriptedPeer {
+    pub address: String,
     task: JoinHandle<()>,
 }
 
 /// The peer's side of one connection.
-pub(crate) struct PeerConnection {
+pub struct PeerConnection {
     frames: FramedRead<Box<dyn AsyncRead + Send + Unpin>, FrameCodec>,
     writer: Box<dyn AsyncWrite + Send + Unpin>,
 }
 
 /// Which connections the peer accepts (`NettyRemotingServer.TlsModeHandler` of 4.7.0-5.5.0).
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(super) enum TlsMode {
+pub enum TlsMode {
     /// Only plain text.
     Disabled,
     /// Only TLS.
@@ -41,7 +42,7 @@ pub(super) const HANDSHAKE: u8 = 0x16;
 
 impl ScriptedPeer {
     /// Runs `script` on all connections concurrently. A connection closes when its script returns.
-    pub(crate) async fn start<S, F>(script: S) -> Self
+    pub async fn start<S, F>(script: S) -> Self
     where
         S: Fn(PeerConnection) -> F + Send + Sync + 'static,
         F: Future<Output = ()> + Send + 'static,
@@ -51,7 +52,7 @@ impl ScriptedPeer {
 
     /// Does the same with a TLS mode that may change between connections. Connections that do not match the mode are
     /// closed.
-    pub(super) async fn taking<S, F>(mode: &Arc<Mutex<TlsMode>>, script: S) -> Self
+    pub async fn taking<S, F>(mode: &Arc<Mutex<TlsMode>>, script: S) -> Self
     where
         S: Fn(PeerConnection) -> F + Send + Sync + 'static,
         F: Future<Output = ()> + Send + 'static,
@@ -73,7 +74,7 @@ impl ScriptedPeer {
     }
 
     /// Answers each request with the result of `answer`. `None` means no answer.
-    pub(crate) async fn answering<A>(answer: A) -> Self
+    pub async fn answering<A>(answer: A) -> Self
     where
         A: Fn(&RemotingCommand) -> Option<RemotingCommand> + Send + Sync + 'static,
     {
@@ -118,23 +119,35 @@ impl Drop for ScriptedPeer {
 
 impl PeerConnection {
     /// Returns the next request, or `None` when the client has closed the connection.
-    pub(crate) async fn request(&mut self) -> Option<RemotingCommand> {
+    pub async fn request(&mut self) -> Option<RemotingCommand> {
         self.frames.next().await?.ok()
     }
 
-    pub(crate) async fn send(&mut self, command: &RemotingCommand) {
+    pub async fn send(&mut self, command: &RemotingCommand) {
         let mut bytes = BytesMut::new();
         FrameCodec::default().encode(command, &mut bytes).unwrap();
         self.send_bytes(&bytes).await;
     }
 
-    pub(crate) async fn send_bytes(&mut self, bytes: &[u8]) {
+    pub async fn send_bytes(&mut self, bytes: &[u8]) {
         // If the client has closed the connection, the script ends at its next request.
         let _ = self.writer.write_all(bytes).await;
     }
 }
 
 /// Returns a successful answer without a body.
-pub(crate) fn answer_to(request: &RemotingCommand) -> RemotingCommand {
+pub fn answer_to(request: &RemotingCommand) -> RemotingCommand {
     RemotingCommand { opaque: request.opaque, flag: 1, version: 513, ..RemotingCommand::default() }
+}
+
+/// Presents a self-signed certificate with another host's name.
+pub(crate) fn stranger() -> TlsAcceptor {
+    let key = rcgen::KeyPair::generate().unwrap();
+    let certificate = rcgen::CertificateParams::new(vec!["elsewhere".to_owned()]).unwrap().self_signed(&key).unwrap();
+    let key = PrivatePkcs8KeyDer::from(key.serialize_der());
+    let builder = ServerConfig::builder_with_provider(Arc::new(ring::default_provider()));
+    let builder = builder.with_safe_default_protocol_versions().unwrap().with_no_client_auth();
+    let mut config = builder.with_single_cert(vec![certificate.der().clone()], key.into()).unwrap();
+    config.alpn_protocols = vec![b"h2".to_vec()];
+    TlsAcceptor::from(Arc::new(config))
 }

@@ -212,7 +212,7 @@ impl Table<'_> {
 #[allow(clippy::unwrap_used, clippy::panic)]
 mod tests {
     use super::*;
-    use crate::rocketmq::remoting::json;
+    use crate::json;
 
     fn info(table: &[(&str, &str)]) -> RuntimeInfo {
         let owned = |(key, value): &(&str, &str)| (key.to_string(), value.to_string());

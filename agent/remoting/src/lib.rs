@@ -1,5 +1,5 @@
 //! The part of RocketMQ's remoting protocol that the agent needs, for 4.7 to 5.5.0: requests to NameServers, brokers
-//! and controllers over one persistent TCP connection for each address. This module makes no decisions.
+//! and controllers over one persistent TCP connection for each address. This crate makes no decisions.
 //!
 //! | code | request | to | call |
 //! |---|---|---|---|
@@ -41,6 +41,9 @@
 //!
 //! An error never proves that a process is down. [`RemotingError`] explains what each error means.
 
+#[macro_use]
+extern crate rocketmq_agent_domain;
+
 mod broker;
 mod client;
 mod code;
@@ -60,12 +63,13 @@ mod namesrv;
 mod properties;
 mod route;
 mod runtime_info;
-#[cfg(test)]
-pub(crate) mod scripted_peer;
+#[cfg(any(test, feature = "scripted-peer"))]
+pub mod scripted_peer;
 mod signers;
 mod stored_message;
 mod subscription_group;
 mod throttle;
+pub mod tls;
 mod topic;
 mod user;
 mod wake_up;
