@@ -1,4 +1,4 @@
-# On a tag: builds a release, attaches its files to the tag, and serves the apt and dnf trees from GitHub Pages.
+# On a tag: tests and builds a release, attaches its files to the tag, and serves the apt and dnf trees from GitHub Pages.
 # The secret SIGNING_KEY is a secret RSA key without a passphrase, as `gpg --armor --export-secret-keys` prints it.
 name: release
 
@@ -12,7 +12,13 @@ permissions:
   id-token: write
 
 jobs:
+  tests:
+    uses: ./.github/workflows/more.yml
+    permissions:
+      contents: read
+
   release:
+    needs: tests
     runs-on: ubuntu-24.04
     environment: github-pages
     steps:
