@@ -55,7 +55,7 @@ if [[ $profile == release ]]; then
     # It writes one beside each manifest. The program's own names the other crates of this tree too.
     cargo cyclonedx --quiet --format json --spec-version 1.5 --target "$target" --no-build-deps --override-filename sbom
     sed "s,file://$root,file:///rocketmq-agent,g" sbom.json >"$sbom"
-    rm -f sbom.json agent/*/sbom.json
+    rm -f sbom.json agent/*/sbom.json tests/support/sbom.json
 fi
 emulator=()
 [[ $arch == "$(uname -m)" ]] || emulator=("qemu-$arch-static")

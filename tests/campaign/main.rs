@@ -2,7 +2,6 @@
 #![allow(clippy::unwrap_used, clippy::panic)]
 
 mod aged;
-mod model;
 
 use model::{
     Rule::{self, *},
@@ -14,6 +13,7 @@ use model::{
     table::{self, Cost},
 };
 use serde_json::json;
+use test_support::model;
 
 /// Two messages that vm1 acknowledged and that are stored and delivered, in an episode without a fault.
 const SOUND: &str = "

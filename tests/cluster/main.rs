@@ -27,8 +27,6 @@ mod online;
 mod outside;
 mod pairs;
 mod proxies;
-#[path = "../real/mod.rs"]
-mod real;
 mod repository;
 mod resend;
 mod rights;
@@ -46,6 +44,7 @@ mod wiped;
 use lab::Lab;
 use real::runner::{self, Claim, Cluster, Suite, claims};
 use std::process::ExitCode;
+use test_support::real;
 
 /// Claims for both release lines. `make test` checks only [`older`] on the older line.
 fn everywhere() -> Vec<Claim<Lab>> {

@@ -44,7 +44,7 @@ pub fn more() -> Vec<Suite<Lab>> {
             ]),
         },
         Suite {
-            name: "alone",
+            name: "lone-master",
             lab: || Lab::new(5, "5.5.0", "2m-2s-sync", 2, QUICK_LISTS),
             claims: claims![Lab:
                 claims::one_file_brings_up_two_namesrvs_and_four_brokers_in_sync,
@@ -165,7 +165,7 @@ pub fn more() -> Vec<Suite<Lab>> {
             ],
         },
         Suite {
-            name: "upgrade",
+            name: "upgrade-command",
             lab: || Lab::new(28, "5.5.0", "2m-2s-sync", 2, bad_change::IN_TURN).with_secret(),
             claims: claims![Lab:
                 claims::one_file_brings_up_two_namesrvs_and_four_brokers_in_sync,
@@ -199,7 +199,7 @@ pub fn more() -> Vec<Suite<Lab>> {
             ],
         },
         Suite {
-            name: "fewer-hosts",
+            name: "shrinking",
             lab: || Lab::new(30, "5.5.0", "2m-2s-sync", 3, SMALL_FILES).with_secret(),
             claims: claims![Lab:
                 claims::it_starts_and_registers,
@@ -277,7 +277,7 @@ pub fn more() -> Vec<Suite<Lab>> {
             ],
         },
         Suite {
-            name: "rocksdb",
+            name: "rocksdb-store",
             lab: || Lab::new(42, "5.5.0", "single", 1, topics::ROCKSDB),
             claims: claims![Lab:
                 claims::it_starts_and_registers,

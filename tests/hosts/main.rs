@@ -5,80 +5,33 @@
 //! `make soak` run. `KEEP=1` keeps the hosts' disks, and `SOAK=n` and `SEED=n` set the power losses. `--campaign` is `make campaign`.
 #![allow(clippy::disallowed_methods, clippy::unwrap_used, clippy::panic)]
 
-mod acting;
-mod adoption;
 mod aged;
-mod alone;
-mod bench;
+mod benchmarks;
 mod boundary;
-mod bring_up;
 mod campaign;
 mod clients;
-mod commit_logs;
-mod conversion;
-mod crashes;
-mod disk;
-mod disks;
-mod doctor;
-mod drains;
-mod failover;
-mod faults;
-mod given_up;
-mod growth;
-mod in_sync;
-mod incident;
-mod joining;
-mod lab;
-mod ledger;
+mod config_sync;
+mod elections;
 mod longer;
-mod losses;
-mod losses_elected;
-mod majority;
-mod members;
-#[path = "../campaign/model/mod.rs"]
-mod model;
-mod names;
-mod network;
-mod old;
-mod one_file;
-mod one_master;
-mod operations;
-mod paces;
+mod moves;
+mod outages;
 mod patching;
-#[path = "../sync/pki.rs"]
-mod pki;
-mod planned;
-mod power;
-mod promoted;
-#[path = "../real/mod.rs"]
-mod real;
-mod refusals;
-mod released;
-mod replaced;
-mod scrub;
-mod sends;
-mod services;
-mod several;
-mod silence;
-mod sizes;
-mod soak;
-mod stores;
-mod switchover;
-mod timers;
+mod rig;
+mod setup;
+mod storage;
 mod truth;
-mod tutorials;
 mod two_faults;
-mod upgraded;
-mod vm;
-mod voters;
-mod wake_up;
-mod watcher;
-mod workload;
+mod upgrades;
 
+// A list of claims names each by its file alone.
+use self::{
+    benchmarks::*, config_sync::*, elections::*, moves::*, outages::*, rig::*, setup::*, storage::*, upgrades::*,
+};
 use aged::queues;
 use lab::Lab;
 use real::runner::{self, Suite, claims};
 use std::process::{Command, ExitCode};
+use test_support::{model, pki, real};
 
 /// Set only in the process that runs inside the namespaces.
 const INSIDE: &str = "HOSTS_RUN";

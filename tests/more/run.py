@@ -24,6 +24,8 @@ def entries():
 
 
 def check():
+    if twice := [name for name, count in Counter(name for _, _, name in entries()).items() if count > 1]:
+        sys.exit(f"tests/more/parts.txt has more than one {', '.join(twice)}")
     for kind, runner in RUNNERS.items():
         claims = subprocess.check_output([*runner, "--list"], cwd=ROOT, text=True).splitlines()
         suites = Counter({claim.split("::")[0] for claim in claims})

@@ -2,11 +2,11 @@
 //! program runs in temporary folders. No JVM runs: the Java in these tests only records that it was called.
 #![allow(clippy::disallowed_methods, clippy::unwrap_used, clippy::panic)]
 
-mod agent;
 mod at_start;
 mod commands;
 mod edits;
 mod notify;
 mod receivers;
 mod running;
-mod world;
+
+use test_support::{agent, world};

@@ -2,18 +2,13 @@
 //! opens whole. tests/fixtures/released/README.md says how the fixtures are made.
 #![allow(clippy::disallowed_methods, clippy::unwrap_used, clippy::panic)]
 
-#[allow(dead_code)]
-#[path = "../refusals/agent.rs"]
-mod agent;
 mod calls;
 mod described;
 mod interface;
 mod state;
-#[allow(dead_code)]
-#[path = "../refusals/world.rs"]
-mod world;
 
 use std::path::{Path, PathBuf};
+use test_support::{agent, world};
 
 const RELEASES: [&str; 3] = ["8194ca7", "de5c657e", "42e761c6"];
 

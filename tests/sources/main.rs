@@ -3,21 +3,14 @@
 //! and renders its configuration.
 #![allow(clippy::disallowed_methods, clippy::unwrap_used, clippy::panic)]
 
-#[allow(dead_code)]
-#[path = "../refusals/agent.rs"]
-mod agent;
 mod changes;
 mod etcd;
 mod fleet;
-#[allow(dead_code)]
-#[path = "../sync/hosts.rs"]
-mod hosts;
 mod https;
 mod members;
 mod places;
 mod remotes;
 mod ssh;
 mod trust;
-#[allow(dead_code)]
-#[path = "../refusals/world.rs"]
-mod world;
+
+use test_support::{agent, hosts, world};

@@ -2,7 +2,7 @@
 //! ([`Host`]). Its findings are in plain words, each with what to do. Checks change nothing. A few can repair what they
 //! found, if a person says so.
 //!
-//! To add a check: write a file with a `CHECK`, and add a line to [`CHECKS`]. `tests/documents.rs` puts it on the page.
+//! To add a check: write a file with a `CHECK`, and add a line to [`CHECKS`]. `tests/documents` puts it on the page.
 
 pub mod access;
 mod account;

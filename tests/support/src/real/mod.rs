@@ -1,6 +1,5 @@
 //! Helpers for all tests on real clusters: waiting, signals, the files from `make distribution client`, and the state
 //! of a running cluster.
-#![allow(dead_code, reason = "no test program uses all of it")]
 
 mod outside;
 mod report;
@@ -8,7 +7,6 @@ pub mod runner;
 mod running;
 mod sender;
 
-#[allow(unused_imports, reason = "no test program uses all of it")]
 pub use outside::{grpc_client, grpc_command, make_jar, sha256};
 pub use running::RunningCluster;
 pub use sender::{Sender, Sent};
@@ -53,11 +51,12 @@ pub fn with_broker_options(text: &str, options: &[&str]) -> String {
 }
 
 pub fn root() -> &'static Path {
-    Path::new(env!("CARGO_MANIFEST_DIR"))
+    Path::new(env!("CARGO_MANIFEST_DIR")).ancestors().nth(2).unwrap()
 }
 
-pub fn binary() -> &'static str {
-    env!("CARGO_BIN_EXE_rocketmq-agent")
+/// Cargo puts the agent beside the folder of the test programs.
+pub fn binary() -> PathBuf {
+    std::env::current_exe().unwrap().parent().unwrap().with_file_name("rocketmq-agent")
 }
 
 /// Returns the path of a file that `make distribution client` created.

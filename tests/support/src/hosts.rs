@@ -7,7 +7,7 @@ use super::{
 use std::{
     fs::{self, File},
     os::unix::fs::PermissionsExt,
-    path::{Path, PathBuf},
+    path::PathBuf,
     process::{Command, Stdio},
     sync::atomic::{AtomicU32, Ordering},
 };
@@ -113,7 +113,7 @@ impl Hosts {
     }
 
     fn command(&self, host: &str, arguments: &[&str]) -> Command {
-        let mut command = Command::new(Path::new(env!("CARGO_BIN_EXE_rocketmq-agent")));
+        let mut command = Command::new(crate::real::binary());
         let others =
             ["ROCKETMQ_AGENT_LOG", "ROCKETMQ_AGENT_SECRET", "CREDENTIALS_DIRECTORY", "JOURNAL_STREAM", "COLUMNS"];
         for variable in others {

@@ -1,6 +1,5 @@
 //! The pure parts of the fault campaign: schedules, histories, the checker, and what is written about a run.
 //! `tests/hosts/campaign` carries them out on booted hosts.
-#![allow(dead_code, reason = "neither test program uses all of it")]
 
 pub mod advice;
 pub mod delivery;

@@ -71,7 +71,7 @@ impl World {
     pub fn new() -> Self {
         let world = Self {
             folder: tempfile::tempdir().unwrap(),
-            binary: env!("CARGO_BIN_EXE_rocketmq-agent").into(),
+            binary: crate::real::binary(),
             addresses: addresses(),
             as_nobody: false,
         };

@@ -2,10 +2,6 @@
 //! client.
 
 use super::{LONG, Sent, made, poll};
-use rocketmq_agent::{
-    host::web,
-    rocketmq::remoting::{Broker, Client},
-};
 use rocketmq_agent_domain::{
     health::{
         cluster::ClusterReport,
@@ -14,6 +10,7 @@ use rocketmq_agent_domain::{
     language::Text,
     vocabulary::Role,
 };
+use rocketmq_agent_remoting::{Broker, Client};
 use std::{collections::BTreeMap, fs, net::SocketAddr, path::PathBuf, process::Command, time::Duration};
 use tokio::runtime::Runtime;
 
@@ -40,7 +37,15 @@ impl RunningCluster {
         namesrvs: Vec<SocketAddr>,
     ) -> Self {
         let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build().unwrap();
-        let web = runtime.block_on(async { web::to_agents(Duration::from_secs(5)).unwrap() });
+        // It fails only if the program has a provider already.
+        let _ = rustls::crypto::ring::default_provider().install_default();
+        // An agent may close an idle connection just as a request goes out.
+        let web = reqwest::Client::builder()
+            .no_proxy()
+            .pool_max_idle_per_host(0)
+            .tls_certs_only([])
+            .timeout(Duration::from_secs(5));
+        let web = runtime.block_on(async { web.build().unwrap() });
         Self {
             version,
             dir,

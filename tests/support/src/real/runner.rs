@@ -32,12 +32,13 @@ pub trait Cluster {
 }
 
 /// Lists claims and names each after its function.
+#[macro_export]
 macro_rules! claims {
     ($lab:ty: $($module:ident :: $name:ident),* $(,)?) => {
         vec![$((stringify!($name), $module::$name as fn(&mut $lab))),*]
     };
 }
-pub(crate) use claims;
+pub use claims;
 
 /// The results so far.
 struct Tally {

@@ -1,11 +1,8 @@
 //! The documents must match the code. `UPDATE_EXPECTED=1 cargo test --test documents` updates the generated ones.
 #![allow(clippy::disallowed_methods, clippy::unwrap_used, clippy::panic)]
 
-#[path = "documents/pages.rs"]
 mod pages;
-#[path = "documents/paths.rs"]
 mod paths;
-#[path = "documents/translations.rs"]
 mod translations;
 
 use rocketmq_agent::{doctor::CHECKS, host::journal::message_id};

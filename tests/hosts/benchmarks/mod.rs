@@ -1,0 +1,7 @@
+//! Measurements for `make bench`.
+
+pub mod bench;
+pub mod in_sync;
+pub mod paces;
+pub mod sends;
+pub mod sizes;

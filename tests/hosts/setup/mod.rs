@@ -1,0 +1,13 @@
+//! Installing, joining and adopting, on new and old systems.
+
+pub mod adoption;
+pub mod bring_up;
+pub mod disks;
+pub mod doctor;
+pub mod given_up;
+pub mod joining;
+pub mod names;
+pub mod old;
+pub mod services;
+pub mod several;
+pub mod tutorials;

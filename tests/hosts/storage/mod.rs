@@ -1,0 +1,4 @@
+//! Stores that are damaged, emptied or restored.
+
+pub mod scrub;
+pub mod stores;
