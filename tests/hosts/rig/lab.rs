@@ -298,7 +298,7 @@ fn built(next: bool) -> PathBuf {
     let mut files = fs::read_dir(&folder).into_iter().flatten().flatten().map(|entry| entry.path());
     let found = files.find(|path| {
         let name = path.file_name().unwrap_or_default().to_string_lossy().into_owned();
-        name.ends_with("_amd64.deb") && name.contains("+next") == next
+        name.contains(env!("CARGO_PKG_VERSION")) && name.ends_with("_amd64.deb") && name.contains("+next") == next
     });
     found.unwrap_or_else(|| panic!("a package is missing in {}: run `make hosts`", folder.display()))
 }
