@@ -5,8 +5,7 @@ use crate::rocketmq::{
     heir,
     remoting::{Broker, Client, Controller, Replica},
 };
-use anyhow::bail;
-use rocketmq_agent_domain::{desired::Partner, health::disk};
+use rocketmq_agent_domain::{desired::Partner, health::disk, rollout::finding::NO_HEIR, vocabulary::Cause};
 use std::{net::SocketAddr, time::Duration};
 use tokio::time::sleep;
 use tracing::warn;
@@ -25,13 +24,32 @@ pub struct Election<'e> {
     pub heirs: Vec<&'e Partner>,
 }
 
+pub enum Choice {
+    Heir(Replica),
+    /// No suitable member is in sync.
+    Nobody,
+    /// Every heir lacks messages that a consumer group still needs.
+    Refusal(Cause),
+}
+
 impl Election<'_> {
-    /// Returns the member that was elected; `None` if no suitable one is in sync. It judges each heir now, because
-    /// retention goes on while the master drains.
+    /// Has an heir elected. It judges each one now, because retention goes on while the master drains.
     ///
     /// # Errors
-    /// No controller leads or it refuses, or every heir lacks messages that a consumer group still needs.
-    pub async fn hold(&self, client: &Client, controllers: &[SocketAddr]) -> anyhow::Result<Option<Replica>> {
+    /// No controller leads or it refuses, or a member does not answer.
+    pub async fn hold(&self, client: &Client, controllers: &[SocketAddr]) -> anyhow::Result<Choice> {
+        let (choice, controller) = self.choose(client, controllers).await?;
+        if let Choice::Heir(next) = &choice {
+            controller.elect(self.cluster, self.group, next.broker_id).await?;
+        }
+        Ok(choice)
+    }
+
+    /// Returns whom [`Self::hold`] would have elected, and the leading controller. It changes nothing.
+    ///
+    /// # Errors
+    /// No controller leads, or a member does not answer.
+    pub async fn choose(&self, client: &Client, controllers: &[SocketAddr]) -> anyhow::Result<(Choice, Controller)> {
         let controller = Controller::leader(client, controllers, TIMEOUT).await.map_err(anyhow::Error::msg)?;
         let state = controller.sync_states(&[self.group]).await?.remove(self.group).unwrap_or_default();
         let (broker, mut lacks) = (|at: SocketAddr| Broker::new(client, at.to_string(), TIMEOUT), None);
@@ -40,16 +58,13 @@ impl Election<'_> {
                 continue;
             };
             match heir::missing(&broker(self.master), &broker(heir.address), self.cluster, self.group).await? {
-                Some(found) => lacks = Some((&heir.host, found)),
-                None => {
-                    return Ok(controller.elect(self.cluster, self.group, next.broker_id).await.map(|_| Some(next))?);
+                Some(found) => {
+                    lacks = Some(NO_HEIR.with(&[("host", &heir.host), ("found", &found), ("group", &self.group)]))
                 }
+                None => return Ok((Choice::Heir(next), controller)),
             }
         }
-        match lacks {
-            Some((host, found)) => bail!("its member on {host} lacks unread messages: {found}"),
-            None => Ok(None),
-        }
+        Ok((lacks.map_or(Choice::Nobody, Choice::Refusal), controller))
     }
 }
 
@@ -67,8 +82,11 @@ pub(super) async fn off_bad_disk(mut jvm: Jvm) {
         let (heirs, master) = (Vec::from_iter(expected.others().into_iter().filter(is_fit)), instance.address);
         let election = Election { cluster: &desired.cluster, group: name.as_str(), master, heirs };
         match election.hold(&jvm.client, &desired.controllers).await {
-            Ok(None) => {}
-            Ok(Some(heir)) => {
+            Ok(Choice::Nobody) => {}
+            Ok(Choice::Refusal(cause)) => {
+                warn!(instance = %name, "{name}: its disk takes no messages, and {}", cause.what);
+            }
+            Ok(Choice::Heir(heir)) => {
                 warn!(instance = %name, "{name}: its disk takes no messages, so {} is the master now", heir.broker_address);
             }
             Err(error) => {

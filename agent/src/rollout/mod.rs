@@ -109,8 +109,22 @@ pub fn spawn(
     // Accept only answers made after this agent announced its turn.
     let peers = peers.with_patience(Patience { fresh: Duration::ZERO, ..Patience::default() });
     let (client, orders, looked) = (Client::new(TIMEOUT), (orders, Orders::default()), Instant::now());
-    let (heard, shutdowns, topics) = Default::default();
-    let task = Task { path, record, turns, peers, slaves, looked, client, heard, shutdowns, topics, orders, changed };
+    let (heard, shutdowns, topics, refusals) = Default::default();
+    let task = Task {
+        path,
+        record,
+        turns,
+        peers,
+        slaves,
+        looked,
+        client,
+        heard,
+        shutdowns,
+        topics,
+        refusals,
+        orders,
+        changed,
+    };
     tokio::spawn(task.run(goals, report));
     seen
 }
@@ -129,6 +143,8 @@ struct Task {
     /// When each host last reported that it shuts down.
     shutdowns: BTreeMap<HostName, Instant>,
     topics: sole_topics::Looks,
+    /// Why a master's handover was refused, and when that was last found.
+    refusals: BTreeMap<InstanceName, (Cause, Instant)>,
     /// The channel of new orders, and the orders being followed.
     orders: (mpsc::Receiver<Order>, Orders),
     changed: probe::Changed,
@@ -213,6 +229,7 @@ impl Task {
             _ => self.ask(own).await,
         };
         let (permission, has_backlog) = (self.permission().await, self.has_backlog().await);
+        let unfit_heirs = self.unfit_heirs(goal).await;
         // In a half-converted cluster, the controllers know only some groups.
         let moved = self.record.as_ref().and_then(|record| goal.desired.instance(&record.instance)?.broker.as_ref());
         let mut facts = Facts {
@@ -229,6 +246,7 @@ impl Task {
             permission,
             has_backlog,
             sole_topics: Default::default(),
+            unfit_heirs,
         };
         if self.record.is_none() {
             facts.sole_topics = self.topics.look(&self.client, &goal.desired, &facts).await;
@@ -249,8 +267,8 @@ impl Task {
         self.orders.1.stepped(self.record.as_ref(), outcome.record.as_ref(), outcome.wished.as_ref(), leads);
         self.record = outcome.record;
         self.publish(goal, outcome.turns);
-        if let (Some(record), Act::HandOver) = (&self.record, outcome.act) {
-            self.hand_over(goal, record).await;
+        if let (Some(record), Act::HandOver) = (self.record.clone(), outcome.act) {
+            self.hand_over(goal, &record.instance, record.address).await;
         }
     }
 

@@ -2,7 +2,7 @@
 
 use super::{Goal, TIMEOUT, Task};
 use crate::{
-    converge::election::Election,
+    converge::election::{Choice, Election},
     host::clock,
     rocketmq::{backlog, remoting::Broker},
 };
@@ -10,9 +10,17 @@ use rocketmq_agent_domain::{
     health::{quiescence::WITH_BACKLOG, turn::Phase},
     rocketmq::online::PERMISSION,
     rollout::Record,
-    vocabulary::{Fact, Role},
+    vocabulary::{Cause, Fact, InstanceName, Role},
+};
+use std::{
+    collections::BTreeMap,
+    net::SocketAddr,
+    time::{Duration, Instant},
 };
 use tracing::{info, warn};
+
+/// The age at which a refused handover is judged again.
+const REFUSAL: Duration = Duration::from_secs(15);
 
 impl Task {
     /// Returns whether the recorded master has a backlog. The count takes dozens of requests, so only a long drain asks.
@@ -39,17 +47,32 @@ impl Task {
         }
     }
 
-    /// Has another in-sync member elected as master. The next step checks whether that worked.
-    pub(super) async fn hand_over(&self, goal: &Goal, record: &Record) {
-        let name = &record.instance;
+    fn election<'g>(&self, goal: &'g Goal, name: &'g InstanceName, master: SocketAddr) -> Election<'g> {
         let mut heirs =
             goal.desired.instance(name).and_then(|it| it.broker.as_ref()).map_or(Vec::new(), |it| it.others());
         heirs.retain(|it| self.orders.1.to().is_none_or(|to| *to == it.host));
-        let election = Election { cluster: &goal.desired.cluster, group: name.as_str(), master: record.address, heirs };
-        match election.hold(&self.client, &goal.desired.controllers).await {
-            Ok(Some(next)) => info!(instance = %name, "{name}: {} is to be its master", next.broker_address),
-            Ok(None) => warn!(instance = %name, "{name}: no other member is in sync to be its master"),
+        Election { cluster: &goal.desired.cluster, group: name.as_str(), master, heirs }
+    }
+
+    /// Has another in-sync member elected as master. The next step checks whether that worked.
+    pub(super) async fn hand_over(&mut self, goal: &Goal, name: &InstanceName, master: SocketAddr) {
+        match self.election(goal, name, master).hold(&self.client, &goal.desired.controllers).await {
+            Ok(Choice::Heir(next)) => info!(instance = %name, "{name}: {} is to be its master", next.broker_address),
+            Ok(Choice::Nobody) => warn!(instance = %name, "{name}: no other member is in sync to be its master"),
+            Ok(Choice::Refusal(cause)) => drop(self.refusals.insert(name.clone(), (cause, Instant::now()))),
             Err(error) => warn!(instance = %name, "{name}: no other master is elected: {error:#}"),
         }
+    }
+
+    /// Returns the refusals that still hold. It judges the heirs again without a drain.
+    pub(super) async fn unfit_heirs(&mut self, goal: &Goal) -> BTreeMap<InstanceName, Cause> {
+        for (name, _) in Vec::from_iter(self.refusals.extract_if(.., |_, (_, at)| at.elapsed() >= REFUSAL)) {
+            let Some(master) = goal.desired.instance(&name).map(|it| it.address) else { continue };
+            let choice = self.election(goal, &name, master).choose(&self.client, &goal.desired.controllers).await;
+            if let Ok((Choice::Refusal(cause), _)) = choice {
+                self.refusals.insert(name, (cause, Instant::now()));
+            }
+        }
+        self.refusals.iter().map(|(name, (cause, _))| (name.clone(), cause.clone())).collect()
     }
 }

@@ -27,6 +27,7 @@ fn task(dir: &Path) -> Task {
     let (client, looked, heard) = (Client::new(TIMEOUT), Instant::now(), BTreeMap::new());
     Task {
         topics: Default::default(),
+        refusals: BTreeMap::new(),
         path: dir.join("rollout.json"),
         record: None,
         turns,

@@ -107,6 +107,31 @@ pub fn no_switchover_leaves_unread_messages_behind(lab: &mut Lab) {
     assert_eq!(preview.status.code(), Some(3), "{}", vm::text(&preview));
 }
 
+/// A reset during the drain makes messages unread that only the master has.
+pub fn a_master_whose_heir_becomes_unfit_serves_again_after_one_drain(lab: &mut Lab) {
+    create(lab, GROUP, "Reset");
+    lab.receive_all("Reset", "ResetReader", &send(lab, GROUP, "Reset", "read", 40));
+    grow(lab, GROUP, 30);
+    let (host, heir) = (lab.master_of(GROUP), slave_host(lab));
+    expire(lab, heir);
+    let seek = |offset| lab.wait(lab.broker(host, GROUP).set_offset("ResetReader", "Reset", 0, offset)).unwrap();
+    let mut switchover = lab.vms[0].begin(&["rocketmq-agent", "group", "switchover", GROUP, "--yes"]);
+    until(LONG, "the master drains", || turn(lab, host) == Some(Phase::Draining));
+    seek(0);
+    until(LONG, "the drain ends", || turn(lab, host) != Some(Phase::Draining));
+    until(LONG, "the switchover ends", || {
+        assert_ne!(turn(lab, host), Some(Phase::Draining), "the master is drained again");
+        switchover.try_wait().unwrap().is_some()
+    });
+    assert_eq!((switchover.wait().unwrap().code(), lab.master_of(GROUP)), (Some(1), host));
+    assert!(lab.instance(host, GROUP).unwrap().fences.is_empty());
+    until(LONG, "its order is gone", || turn(lab, host).is_none());
+    let restart = vm::text(&lab.host(host).exec(&["timeout", "120", "rocketmq-agent", "restart", GROUP]));
+    assert!(restart.contains("Reset@ResetReader: 40"), "{restart}");
+    seek(40);
+    switch_over(lab);
+}
+
 /// After the switchover of 42e761c6, the master is the member with the wrong queue.
 pub fn messages_that_an_earlier_switchover_hid_arrive_after_the_upgrade(lab: &mut Lab) {
     let new = make_again(lab, "Hidden", 30);

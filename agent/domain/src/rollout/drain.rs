@@ -63,6 +63,9 @@ pub(super) fn drain(mut record: Record, seen: &InstanceReport, facts: &Facts<'_>
 /// Has another master elected, and waits until all members of the group are in sync again. A master that was drained
 /// first then gets its permission back, and takes another turn as a slave: sends to the new master would wait for it.
 pub(super) fn hand_over(mut record: Record, seen: &InstanceReport, obstacle: Option<Cause>, facts: &Facts<'_>) -> Next {
+    if let Some(cause) = facts.unfit_heir(&record.instance) {
+        return (Some(record.to(Phase::Restoring, facts.now)), Act::Nothing, Some(cause));
+    }
     let took = facts.now.since(record.since);
     match (seen.role, obstacle) {
         (Role::Slave, None) if is_wanted(&record.instance, facts) || record.verb == Verb::HandOver => {

@@ -83,6 +83,8 @@ pub struct Facts<'f> {
     /// That master is known to hold delayed or retry messages, which it writes again under a fence.
     pub has_backlog: bool,
     pub sole_topics: super::SoleTopics,
+    /// For each elected master whose handover was refused: what its heirs still lack.
+    pub unfit_heirs: BTreeMap<InstanceName, Cause>,
 }
 
 /// The result of a step.
@@ -101,6 +103,11 @@ pub struct StepResult {
 pub(super) type Next = (Option<Record>, Act, Option<Cause>);
 
 impl Facts<'_> {
+    /// Returns why a master must keep its group.
+    pub(super) fn unfit_heir(&self, name: &InstanceName) -> Option<Cause> {
+        instance(self, name).filter(|it| it.role == Role::Master).and(self.unfit_heirs.get(name)).cloned()
+    }
+
     /// Returns whether a group leaves the cluster, so that it takes no clients from another one.
     pub(super) fn is_retiring(&self, group: &InstanceName) -> bool {
         let mut all = self.hosts.iter().filter_map(|view| view.report.as_ref()).flat_map(|host| &host.instances);

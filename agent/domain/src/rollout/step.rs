@@ -60,7 +60,9 @@ pub fn step(record: Option<Record>, facts: &Facts<'_>, before: &BTreeMap<Instanc
     let mut first = None;
     for (at, verb) in wished.into_iter().chain(due.filter(|(at, _)| wished.is_none_or(|(wished, _)| wished != *at))) {
         let Some(seat) = facts.order.get(at) else { continue };
-        let waits = obstacle(verb, facts, at, Phase::Waits).or_else(|| sole_topics::wait(verb, &seat.instance, facts));
+        let waits = obstacle(verb, facts, at, Phase::Waits)
+            .or_else(|| facts.unfit_heir(&seat.instance))
+            .or_else(|| sole_topics::wait(verb, &seat.instance, facts));
         if first.is_none() && record.is_none() && waits.is_none() {
             first = Some((seat, verb));
         }

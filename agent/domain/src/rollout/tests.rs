@@ -101,6 +101,25 @@ fn those_that_were_elected_go_last_of_their_kind_and_a_master_hands_over_first()
 /// Two groups of two members each.
 const TWO_ON_TWO: &str = "controller\ngroups = 2\nmembers = 2";
 
+#[test]
+fn a_master_with_an_unfit_heir_serves_at_once_and_waits_without_another_drain() {
+    let mut world = World::in_mode(TWO_ON_TWO, 3);
+    let group = (0..2000).find_map(|_| {
+        world.everybody_in_turn();
+        world.records().find(|it| it.phase == Phase::HandingOver).map(|it| it.instance.clone())
+    });
+    let (group, cause) = (group.unwrap(), finding::NO_HANDOVER.with(&[]));
+    world.unfit_heirs.insert(group.clone(), cause.clone());
+    for round in 0..100 {
+        world.everybody_in_turn();
+        assert!(round < 3 || world.records().all(|it| it.instance != group), "round {round}");
+    }
+    assert!(world.agents.iter().any(|it| it.turns.get(&group).is_some_and(|turn| turn.waits.as_ref() == Some(&cause))));
+    world.unfit_heirs.clear();
+    (0..2000).for_each(|_| world.everybody_in_turn());
+    assert!(world.is_over());
+}
+
 /// Sends to a master wait for its slave, and a new master has no slave at first.
 #[test]
 fn with_two_groups_no_elected_master_loses_a_member_while_clients_send_to_it() {

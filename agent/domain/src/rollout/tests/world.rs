@@ -49,6 +49,7 @@ pub struct World {
     pub sync: bool,
     pub has_backlog: bool,
     pub sole_topics: crate::rollout::SoleTopics,
+    pub unfit_heirs: BTreeMap<InstanceName, Cause>,
 }
 
 impl World {
@@ -131,6 +132,7 @@ impl World {
         let (restart, moved) = (Restart::Auto, Vec::new());
         Self {
             sole_topics: Default::default(),
+            unfit_heirs: BTreeMap::new(),
             order,
             agents,
             now: Timestamp(1),
@@ -242,6 +244,7 @@ impl World {
             permission: Fact::Known(has.unwrap_or("6".to_owned())),
             has_backlog: self.has_backlog,
             sole_topics: self.sole_topics.clone(),
+            unfit_heirs: self.unfit_heirs.clone(),
         };
         let before = agent.record.take();
         let outcome = step(before.clone(), &facts, &agent.turns);
