@@ -108,6 +108,7 @@ impl Campaign {
         };
         schedule.0.iter_mut().for_each(|steps| steps.retain(fits));
         schedule.0.retain(|steps| !steps.is_empty());
+        schedule.0.drain(..schedule.0.len().min(number("SKIP", 0) as usize));
         let release = cluster.release.as_ref().map(|it| format!("-{it}")).unwrap_or_default();
         let name = format!("{mode}-{version}-{seed}{release}{}", if is_by_hand { "-by-hand" } else { "" });
         let folder = root().join("target/campaign").join(name);
