@@ -8,6 +8,7 @@ use crate::{
         commit_log::{Bounds, Cursor, given_up},
         divergence, scrub,
     },
+    supervise,
     sync::{AddressBook, Cuts},
 };
 use rocketmq_agent_domain::{
@@ -120,6 +121,10 @@ impl Watch {
             suspects = list(scrubber).await?;
         }
         let (launch, record) = (scrubber.launch.clone(), scrubber.record());
+        // The report may be older than the member's end, and a person may be deleting its store.
+        if !suspects.is_empty() && !launch.partners.is_empty() && supervise::occupant_of(&launch)?.is_none() {
+            return Ok(());
+        }
         let differs = launch.partners.iter().filter_map(|host| divergence::note(&launch, host).read().ok()?);
         suspects.extend(differs.map(|it| it.offset).chain(record.damage.iter().take(3).map(|it| it.from)));
         let told = scrub::suspect(&launch).read().ok().flatten();
