@@ -46,7 +46,7 @@ def mutate():
 
 def build(files):
     """Returns the simulation's program. Unchanged files keep their times, so that cargo reuses its work."""
-    listing = ["git", "ls-files", "-co", "--exclude-standard", "Cargo.*", "agent", "tests/*.rs"]
+    listing = ["git", "ls-files", "-co", "--exclude-standard", "Cargo.*", "agent", "tests/*.rs", "tests/support"]
     for path in map(Path, subprocess.check_output(listing, cwd=ROOT, text=True).splitlines()):
         content, copy = files[path].encode() if path in files else (ROOT / path).read_bytes(), COPY / path
         if not copy.exists() or copy.read_bytes() != content:
