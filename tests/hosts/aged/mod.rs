@@ -90,11 +90,11 @@ pub fn suites() -> Vec<Suite<Lab>> {
             lab: || aged(Lab::with_defaults("5.5.0", "controller", &["vm1", "vm2", "vm3"])),
             claims: claims![Lab:
                 failover::init_sets_up_two_hosts_and_a_witness,
+                tables::a_resynced_member_starts_with_its_masters_topics_and_offsets,
                 queues::a_switchover_keeps_the_messages_of_a_topic_that_was_made_again,
                 queues::a_quiet_queue_keeps_its_end_in_a_resync_and_two_switchovers,
                 queues::no_switchover_leaves_unread_messages_behind,
                 queues::a_master_whose_heir_becomes_unfit_serves_again_after_one_drain,
-                tables::a_resynced_member_starts_with_its_masters_topics_and_offsets,
                 tables::an_election_hides_no_new_queue,
                 bring_up::stopping_the_hosts_leaves_no_abort_file,
             ],
