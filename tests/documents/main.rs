@@ -164,7 +164,7 @@ const WITHOUT_WARNING: &str = "
 These were seen in 5.5.0. Other releases may have them too.
 
 - after transactional messages, an idle master uses a whole core until it restarts (apache/rocketmq#10966). From 5.5.1 on
-  the agent prevents that, at the cost of one more write for each transaction
+  the agent prevents that for 24 days after each transaction, which costs one more write
 - a slave cannot copy consumer offsets, so the agent copies them (apache/rocketmq#10284); fixed in 5.5.1
 ";
 
