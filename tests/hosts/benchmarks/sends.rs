@@ -20,7 +20,7 @@ const TOPIC: &str = "Measured";
 const BY_HAND: &str = "10.77.0.1:9976";
 /// RocketMQ's own values of the keys that the agent tunes, or that `KEYS` tries.
 const DEFAULTS: &str = "flushDiskType=ASYNC_FLUSH\nflushCommitLogLeastPages=4\nhaTransferBatchSize=32768\n\
-                        writeWithoutMmap=false\nuseEpollNativeSelector=false\n";
+                        writeWithoutMmap=false\nuseEpollNativeSelector=false\nserverNettyWorkerGroupEnable=true\n";
 /// The number of senders, and the size of a body in bytes.
 const LOADS: [(u32, u32); 4] = [(1, 1 << 10), (64, 1 << 10), (1, 64 << 10), (64, 64 << 10)];
 /// The sum of the rates of the rounds that are not measured: about 250,000 sends to each group.

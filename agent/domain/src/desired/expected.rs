@@ -13,7 +13,7 @@ use crate::{
         acl,
         flush::{self, Flush},
         online::{Live, OnlineKey, live, unnamed},
-        properties, timers, transactions,
+        properties, timers, transactions, tuning,
     },
     topology::{Host, Topology},
     vocabulary::{BrokerName, HostName, Role, Size, Version},
@@ -148,7 +148,7 @@ impl ExpectedBroker {
 
     /// Returns the lines of broker.conf that the agent adds. They are not in the fingerprint, so a new agent restarts
     /// no broker for them.
-    pub(super) fn added_lines(&self, version: Version) -> String {
+    pub(super) fn added_lines(&self, version: Version, enforces_tls: bool) -> String {
         let flush = match Flush::of(&self.config) {
             _ if self.flushes_by_time() => flush::lines_of_slave(),
             _ if self.manages_flush => flush::lines(),
@@ -157,10 +157,12 @@ impl ExpectedBroker {
         };
         let skips = self.is_acting() && self.broker_id == MASTER_ID && !self.config.contains_key(SKIPS_HANDSHAKE);
         let keys = [self.retries_timers.then_some(timers::RETRY.name()), skips.then_some(SKIPS_HANDSHAKE)];
-        let batch = (self.manages_flush && !self.slaves().is_empty() && !self.config.contains_key(flush::BATCH.0))
-            .then_some(flush::BATCH);
+        let is_tuned = |(key, _): &(&str, &str)| {
+            self.manages_flush && !self.slaves().is_empty() && !self.config.contains_key(*key)
+        };
+        let tuning = tuning::keys(version, enforces_tls).iter().copied().filter(is_tuned);
         let ends = transactions::UNBATCHED.into_iter().filter(|_| transactions::are_unbatched(version, &self.config));
-        let keys = keys.into_iter().flatten().map(|key| (key, "true")).chain(batch).chain(ends);
+        let keys = keys.into_iter().flatten().map(|key| (key, "true")).chain(tuning).chain(ends);
         keys.fold(flush, |lines, (key, value)| lines + &properties::line(key, value))
     }
 

@@ -79,7 +79,7 @@ impl<'t> Site<'t> {
         directories.extend([folders.home.clone(), folders.conf()].map(|path| Directory::new(path, Owner::Agent)));
         let written = folders.written(part.role, port_inside(part.role, &part.ports).is_some());
         directories.extend(written.iter().cloned().map(|path| Directory::new(path, Owner::RocketMq)));
-        let mut files = self.files(&part, &folders);
+        let mut files = self.files(&part, &folders, settings);
         let arguments = self.arguments(&part, &folders, share, settings);
         let texts =
             [conf::text(&self.fixed(&part))].into_iter().chain(files.iter().skip(1).map(|file| file.text.clone()));
@@ -118,11 +118,13 @@ impl<'t> Site<'t> {
     }
 
     /// Returns the instance's configuration file first, then that of its logging.
-    fn files(&self, part: &Part, folders: &Folders) -> Vec<RenderedFile> {
+    fn files(&self, part: &Part, folders: &Folders, settings: &JvmSettings) -> Vec<RenderedFile> {
         let version = self.version(part);
         let mut text =
             if part.role == Role::Proxy { conf::json(version, &part.lines) } else { conf::text(&part.lines) };
-        text.extend(part.broker.as_ref().map(|broker| broker.added_lines(version)));
+        text.extend(
+            part.broker.as_ref().map(|broker| broker.added_lines(version, tls::enforces(&settings.java_options))),
+        );
         let logback = logback::logback(version, part.role);
         let logback = logback.map(|(file, text)| RenderedFile::new(folders.conf().join(file), text));
         [RenderedFile::new(folders.conf().join(names(part.role).0), text)].into_iter().chain(logback).collect()
@@ -266,10 +268,19 @@ mod tests {
 
     /// `keys` continue the section `[broker]`.
     fn host(version: &str, java: u16, keys: &str) -> Desired {
+        first_host(("single", 1), version, java, keys)
+    }
+
+    fn first_host((mode, hosts): (&str, u8), version: &str, java: u16, keys: &str) -> Desired {
         let cluster =
-            format!("[cluster]\nmode = \"single\"\n[rocketmq]\nversion = \"{version}\"\n[broker]\nheap = \"256M\"\n");
-        let topology = read(&format!("{cluster}{keys}\n[[host]]\nname = \"vm1\"\naddress = \"10.0.0.1\"\n")).unwrap();
-        let facts = HostFacts { memory: Size::mib(1024), java: Java { program: "/j".into(), release: java } };
+            format!("[cluster]\nmode = {mode:?}\n[rocketmq]\nversion = {version:?}\n[broker]\nheap = \"256M\"\n");
+        let hosts =
+            String::from_iter((1..=hosts).map(|n| format!("[[host]]\nname = \"vm{n}\"\naddress = \"10.0.0.{n}\"\n")));
+        let topology = read(&format!("{cluster}{keys}\n{hosts}")).unwrap();
+        let facts = HostFacts {
+            memory: Size::mib(1024 * topology.hosts.len() as u64),
+            java: Java { program: "/j".into(), release: java },
+        };
         desired(&topology, &place(&topology, None).unwrap(), &"vm1".parse().unwrap(), &facts).unwrap()
     }
 
@@ -287,6 +298,17 @@ mod tests {
         };
         let own = "config.transactionOpMsgMaxSize = 100";
         assert_eq!([("5.5.0", ""), ("5.5.1", ""), ("5.5.1", own)].map(count), [0, 2, 1]);
+    }
+
+    #[test]
+    fn a_master_of_5_5_has_no_codec_threads_unless_it_enforces_tls_or_the_file_wants_them() {
+        let count = |(version, keys)| {
+            let files = first_host(("2m-2s-sync", 2), version, 17, keys).files;
+            files.iter().filter(|it| it.text.contains("serverNettyWorkerGroupEnable=false")).count()
+        };
+        let (own, tls) =
+            ("config.serverNettyWorkerGroupEnable = true", "java_options = [\"-Dtls.server.mode=enforcing\"]");
+        assert_eq!([("5.5.0", ""), ("5.3.3", ""), ("5.5.0", own), ("5.5.0", tls)].map(count), [1, 0, 0, 0]);
     }
 
     #[test]

@@ -2,7 +2,7 @@
 //! reads `flushDiskType` for every send (`CommitLog`, 4.7.0-5.5.0). A broker that started with SYNC_FLUSH can be
 //! switched both ways. One that started with ASYNC_FLUSH fails every send after a switch.
 
-use super::{online::OnlineKey, properties};
+use super::{online::OnlineKey, properties, tuning};
 use std::collections::BTreeMap;
 
 pub const KEY: &str = OnlineKey::FlushDiskType.name();
@@ -15,8 +15,6 @@ pub const POOL: &str = "transientStorePoolEnable";
 /// With 0, ASYNC_FLUSH writes every byte within the interval, which is 500 ms. Otherwise a few pages can wait for 10 s.
 pub const LEAST_PAGES: &str = "flushCommitLogLeastPages";
 const INTERVAL: &str = "flushIntervalCommitLog";
-/// With RocketMQ's 32 KiB, a large message takes several frames and as many answers. A slave's buffer has 4 MiB.
-pub const BATCH: (&str, &str) = ("haTransferBatchSize", "262144");
 
 /// Whether a send waits for the disk.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -55,7 +53,7 @@ pub fn is_managed(key: &str, config: &BTreeMap<String, String>) -> bool {
     let has = |(key, value): (&str, &str)| config.get(key).is_some_and(|it| it == value);
     let is_timed = [("brokerRole", "SLAVE"), (KEY, Flush::Async.name()), (LEAST_PAGES, "0")].into_iter().all(has);
     is_timed && [KEY, LEAST_PAGES].contains(&key)
-        || is_switchable(config) && (key == KEY || key == BATCH.0 && has(BATCH))
+        || is_switchable(config) && (key == KEY || tuning::ALL.into_iter().any(|it| it.0 == key && has(it)))
 }
 
 pub fn has_pool(config: &BTreeMap<String, String>) -> bool {

@@ -13,6 +13,7 @@ pub mod timers;
 pub mod tls;
 pub mod topics;
 pub mod transactions;
+pub mod tuning;
 pub mod users;
 
 /// From this used part of its disk on, RocketMQ accepts no messages (`diskSpaceWarningLevelRatio`; 5.x allows no higher
