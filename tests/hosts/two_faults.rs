@@ -208,7 +208,14 @@ pub fn soak() -> Vec<Suite<Lab>> {
     ]
 }
 
-/// The suite that measures sends, for `make bench`.
+/// The suite that measures sends, for `make bench`. `VERSION=4.9.4` chooses the cluster that `init` makes of that release.
 pub fn bench() -> Suite<Lab> {
-    suite!("sends", sends::lab(readme()), sends::sends_beside_brokers_started_by_hand)
+    fn chosen() -> Lab {
+        match crate::campaign::variable("VERSION").as_deref() {
+            None | Some("5.5.0") => readme(),
+            Some("4.9.4") => crate::patching::of_4x(),
+            Some(other) => panic!("VERSION is {other}, and neither 4.9.4 nor 5.5.0"),
+        }
+    }
+    suite!("sends", sends::lab(chosen()), sends::sends_beside_brokers_started_by_hand)
 }

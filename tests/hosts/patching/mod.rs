@@ -20,9 +20,14 @@ fn readme(version: &'static str) -> Lab {
     Lab::of_the_readme(version, "2m-2s-sync").of_chosen_release()
 }
 
-/// Returns the cluster that `init` makes of 4.x, on hosts with the units and system calls of CentOS 7.
+/// Returns the cluster that `init` makes of 4.x.
+pub fn of_4x() -> Lab {
+    readme("4.9.4").edited(|file| file.replacen("[broker]\n", "[broker]\nalone_on_4x = true\n", 1))
+}
+
+/// Returns it on hosts with the units and system calls of CentOS 7.
 fn old() -> Lab {
-    let mut lab = readme("4.9.4").edited(|file| file.replacen("[broker]\n", "[broker]\nalone_on_4x = true\n", 1));
+    let mut lab = of_4x();
     lab.vms.iter_mut().for_each(|vm| vm.make_old(Age { systemd: 219, last_call: 313 }));
     lab
 }
