@@ -57,6 +57,9 @@ impl Seeker<'_> {
             false => None,
         };
         self.record(&grant, of_slaves.map(|(_, offsets)| offsets))?;
+        if self.launch.role == Role::Member && grant.consumers == Consumers::FollowMaster {
+            self.fetch_tables(&grant.partner).await?;
+        }
         while grant.end.is_some() && !is_rendered(instance)? {
             sleep(PAUSE).await;
             if self.admission.inventory()?.desired.instance(name) != Some(instance) {

@@ -105,11 +105,16 @@ impl Seeker<'_> {
         let first = PIECE.max(commit_log::at(log, min).await?.len() as u64);
         fill(&self.log, log, min..master.end.min(min + first), size, |_| {}).await?;
         // The broker builds its queues by its topics' settings, and 5.x copies those only after a minute.
-        if self.launch.role != Role::Member {
-            self.take_tables();
+        self.take_tables();
+        Ok(())
+    }
+
+    /// Gives the new store of an elected member its master's tables. It may be elected before its broker has copied them.
+    pub(super) async fn fetch_tables(&self, host: &HostName) -> anyhow::Result<()> {
+        if self.in_store(|store| store.root.join("config/topics.json").exists())? {
             return Ok(());
         }
-        match master_tables::renew(&self.channel(host)?.broker, self.launch).await {
+        match async { master_tables::renew(&self.channel(host)?.broker, self.launch).await }.await {
             Ok(()) => self.take_tables(),
             Err(error) => {
                 warn!(instance = %self.name(), "{} begins without its master's tables: {error:#}", self.name())
