@@ -21,6 +21,8 @@ use tracing::error;
 pub(super) struct Review {
     /// The last look could not write, and has said so.
     has_failed: bool,
+    /// The newest epoch at the last look.
+    pub epoch: Option<Epoch>,
 }
 
 impl Review {
@@ -34,7 +36,7 @@ impl Review {
         if let Some(error) = failure.as_ref().filter(|_| !self.has_failed) {
             error!(instance = %jvm.name, "{}: cannot note an election, so consumers may skip messages: {error:#}", jvm.name);
         }
-        self.has_failed = failure.is_some();
+        *self = Self { has_failed: failure.is_some(), epoch: epochs.last().copied() };
         Ok(is_master)
     }
 }

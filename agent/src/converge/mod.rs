@@ -12,6 +12,7 @@ mod lease;
 pub mod metadata;
 mod namesrvs;
 mod numbering;
+mod pins;
 mod queues;
 mod registration;
 mod resend;

@@ -1,7 +1,7 @@
 //! Moves the consumers of a master back to the fork, after its log was shortened. Every round of the probe wakes it.
 //! Admission, [`numbering`] or a [`Review`] leaves the order; the rules are in `rocketmq_agent_domain::admission::rewind`.
 
-use super::{Goal, Jvm, epochs::Review, numbering};
+use super::{Goal, Jvm, epochs::Review, numbering, pins::Pins};
 use crate::{
     host::clock,
     rocketmq::remoting::{Broker, RemotingError},
@@ -56,7 +56,7 @@ struct Master<'m> {
 
 pub(super) async fn run(mut jvm: Jvm) {
     numbering::at_start(&mut jvm).await;
-    let (mut last, mut review) = (None::<Run>, Review::default());
+    let (mut last, mut review, mut pins) = (None::<Run>, Review::default(), Pins::default());
     while let Some(goal) = next_look(&mut jvm).await {
         let Some(instance) = goal.desired.instance(&jvm.name).filter(|it| it.launch.role != Role::Slave) else {
             continue;
@@ -66,11 +66,15 @@ pub(super) async fn run(mut jvm: Jvm) {
             continue;
         };
         let (name, note) = (&jvm.name, rewind::note(&instance.launch));
+        let follows = !has_master_id && jvm.is_reported(|it| it.role == Role::Slave && it.is_ready());
+        if follows && let Err(error) = pins.release(&jvm.broker(instance, TIMEOUT), review.epoch).await {
+            debug!(instance = %name, "{name}: its old resets are not ended yet: {error}");
+        }
         let (Ok(Some(order)), Some(store)) = (note.read(), &instance.launch.store) else { continue };
         let leads = has_master_id && order.is_unfenced || jvm.is_reported(|it| it.role == Role::Master);
         if instance.launch.role == Role::Member && !leads {
             // Another member was elected, and this one takes its offsets.
-            if !has_master_id && jvm.is_reported(|it| it.role == Role::Slave && it.is_ready()) {
+            if follows {
                 note.remove().unwrap_or_else(|error| warn!("{:#}", anyhow::Error::from(error)));
             }
             continue;

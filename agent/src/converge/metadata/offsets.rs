@@ -41,17 +41,22 @@ pub(in crate::converge) async fn run(mut jvm: Jvm) {
     }
 }
 
-/// Returns the master's offsets if the slave has all of them now. It refuses those of topics that it has not copied yet.
+/// Returns the master's offsets if the slave has all of them now. It refuses those of topics that it has not copied yet,
+/// and silently ignores those that a reset has pinned.
 async fn copy(master: &Broker, slave: &Broker, before: Option<Offsets>) -> Result<Option<Offsets>, RemotingError> {
     let wanted = master.consumer_offsets().await?;
     if before.as_ref() == Some(&wanted) {
         return Ok(before);
     }
-    let (has, mut is_complete) = (slave.consumer_offsets().await?, true);
-    for (topic, group, queue, offset) in queues(&wanted) {
-        if has.get(&format!("{topic}@{group}")).and_then(|all| all.get(&queue)) != Some(&offset) {
-            is_complete &= is_taken(slave.set_offset(group, topic, queue, offset).await)?;
-        }
+    for (topic, group, queue, offset) in lacking(slave, &wanted).await? {
+        is_taken(slave.set_offset(group, topic, queue, offset).await)?;
     }
+    let is_complete = lacking(slave, &wanted).await?.is_empty();
     Ok(is_complete.then_some(wanted))
+}
+
+async fn lacking<'w>(slave: &Broker, wanted: &'w Offsets) -> Result<Vec<(&'w str, &'w str, u32, i64)>, RemotingError> {
+    let has = slave.consumer_offsets().await?;
+    let own = |topic, group, queue| has.get(&format!("{topic}@{group}"))?.get(&queue).copied();
+    Ok(queues(wanted).filter(|&(topic, group, queue, offset)| own(topic, group, queue) != Some(offset)).collect())
 }
