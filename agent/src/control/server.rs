@@ -7,6 +7,7 @@ use super::{
     hosts,
 };
 use crate::{
+    converge::election,
     events::Events,
     host::web::Refusal,
     notify::{Answer, Notifier, Test},
@@ -25,8 +26,9 @@ use axum::{
 use futures_util::stream;
 use hyper_util::{rt::TokioIo, service::TowerToHyperService};
 use rocketmq_agent_domain::{
+    desired::Desired,
     health::{
-        reboot::{Drain, End},
+        reboot::{Drain, End, HANDOVER},
         report::HostReport,
     },
     language::{Text, in_both},
@@ -68,6 +70,7 @@ pub struct Doors {
     pub leaves: watch::Sender<Option<Leave>>,
     pub notifier: Notifier,
     pub report: watch::Receiver<Option<Arc<HostReport>>>,
+    pub desired: watch::Receiver<Arc<Desired>>,
     /// Becomes true when this host shuts down.
     pub shutdown: watch::Sender<bool>,
 }
@@ -183,11 +186,15 @@ async fn shutdown(State(doors): State<Doors>) -> Json<End> {
     doors.shutdown.send_replace(true);
     loop {
         let own = doors.report.borrow().clone();
-        let end = match own {
-            Some(own) => drain.look(&doors.peers.cluster(&own).await, began.elapsed()),
-            None => None,
-        };
-        if let Some(end) = end {
+        if let Some(own) = own
+            && let report = doors.peers.cluster(&own).await
+            && let Some(mut end) = drain.look(&report, began.elapsed())
+        {
+            let desired = Arc::clone(&doors.desired.borrow());
+            let elections = tokio::time::timeout(HANDOVER, election::before_shutdown(&desired, &report));
+            if end != End::NoSubstitute && elections.await == Ok(true) {
+                end = End::HandedOver;
+            }
             doors.events.note(None, text!("the host shuts down: {}", "主机正在关机：{}", end.in_words()));
             return Json(end);
         }

@@ -1,18 +1,33 @@
 //! Has the controllers elect another master.
 
 use super::Jvm;
-use crate::rocketmq::{
-    heir,
-    remoting::{Broker, Client, Controller, Replica},
+use crate::{
+    rocketmq::{
+        acl, heir,
+        remoting::{Broker, Client, Controller, Replica},
+    },
+    store::elected,
 };
-use rocketmq_agent_domain::{desired::Partner, health::disk, rollout::finding::NO_HEIR, vocabulary::Cause};
-use std::{net::SocketAddr, time::Duration};
+use futures_util::future::join_all;
+use rocketmq_agent_domain::{
+    desired::{Desired, Instance, Partner},
+    health::{cluster::ClusterReport, disk, finding::HEIR_UNFIT, report::HostReport},
+    vocabulary::{Cause, Role},
+};
+use std::{
+    net::SocketAddr,
+    time::{Duration, Instant},
+};
 use tokio::time::sleep;
-use tracing::warn;
+use tracing::{debug, warn};
 
 const TIMEOUT: Duration = Duration::from_secs(3);
 /// The pause after each attempt to leave a bad disk.
 const AGAIN: Duration = Duration::from_secs(20);
+/// The shortest and the longest pause between two judgements of the heirs.
+const PAUSES: [Duration; 2] = [Duration::from_secs(20), Duration::from_secs(60)];
+/// Between these, the pause is so many times as long as the judgement took.
+const SPARING: u32 = 50;
 
 /// A planned election in one group.
 pub struct Election<'e> {
@@ -32,7 +47,14 @@ pub enum Choice {
     Refusal(Cause),
 }
 
-impl Election<'_> {
+impl<'e> Election<'e> {
+    /// Returns the election among all other members; `None` without controllers.
+    fn of(desired: &'e Desired, instance: &'e Instance) -> Option<Self> {
+        let expected = instance.broker.as_ref().filter(|it| it.has_controllers())?;
+        let (group, heirs) = (expected.group.as_str(), expected.others());
+        Some(Self { cluster: &desired.cluster, group, master: instance.address, heirs })
+    }
+
     /// Has an heir elected. It judges each one now, because retention goes on while the master drains.
     ///
     /// # Errors
@@ -59,7 +81,7 @@ impl Election<'_> {
             };
             match heir::missing(&broker(self.master), &broker(heir.address), self.cluster, self.group).await? {
                 Some(found) => {
-                    lacks = Some(NO_HEIR.with(&[("host", &heir.host), ("found", &found), ("group", &self.group)]))
+                    lacks = Some(HEIR_UNFIT.with(&[("host", &heir.host), ("found", &found), ("group", &self.group)]))
                 }
                 None => return Ok((Choice::Heir(next), controller)),
             }
@@ -73,14 +95,13 @@ pub(super) async fn off_bad_disk(mut jvm: Jvm) {
     while let Some(goal) = jvm.round().await {
         let (name, desired) = (&jvm.name, &goal.desired);
         let Some(instance) = desired.instance(name).filter(|_| jvm.is_reported(disk::must_hand_over)) else { continue };
-        let Some(expected) = instance.broker.as_ref().filter(|it| it.has_controllers()) else { continue };
+        let Some(mut election) = Election::of(desired, instance) else { continue };
         let hosts = jvm.inputs.peers.others().await;
         let is_fit = |other: &&Partner| {
             let mut all = hosts.get(&other.host).and_then(|it| it.known()).into_iter().flat_map(|it| &it.instances);
             !other.is_drained && all.any(|it| it.instance == *name && disk::can_take_over(it))
         };
-        let (heirs, master) = (Vec::from_iter(expected.others().into_iter().filter(is_fit)), instance.address);
-        let election = Election { cluster: &desired.cluster, group: name.as_str(), master, heirs };
+        election.heirs.retain(is_fit);
         match election.hold(&jvm.client, &desired.controllers).await {
             Ok(Choice::Nobody) => {}
             Ok(Choice::Refusal(cause)) => {
@@ -94,5 +115,47 @@ pub(super) async fn off_bad_disk(mut jvm: Jvm) {
             }
         }
         sleep(AGAIN).await;
+    }
+}
+
+/// Has other members elected in place of this host's drained masters, while its controller still votes. Returns whether
+/// there were such masters, and each has a successor.
+pub async fn before_shutdown(desired: &Desired, report: &ClusterReport) -> bool {
+    let client = &Client::new(TIMEOUT);
+    acl::renew(client, desired);
+    let masters = report.instances().filter(|(host, it)| **host == desired.host && it.role == Role::Master);
+    let elections = masters.filter_map(|(_, it)| Election::of(desired, desired.instance(&it.instance)?));
+    let results = Vec::from_iter(elections.map(|mut election| async move {
+        election.heirs.retain(|it| !report.of_host(&it.host).is_some_and(HostReport::shuts_down));
+        let name = election.group;
+        match election.hold(client, &desired.controllers).await {
+            Ok(Choice::Heir(_)) => return true,
+            Ok(Choice::Nobody) => warn!(instance = %name, "{name}: no other member is in sync to be its master"),
+            Ok(Choice::Refusal(cause)) => warn!(instance = %name, "{name}: {}", cause.what),
+            Err(error) => warn!(instance = %name, "{name}: no other master is elected: {error:#}"),
+        }
+        false
+    }));
+    !results.is_empty() && !join_all(results).await.contains(&false)
+}
+
+/// Warns while this master has no fit heir. The controllers would elect one all the same.
+pub(super) async fn watch_heirs(mut jvm: Jvm) {
+    while let Some(goal) = jvm.round().await {
+        let (name, desired, began) = (&jvm.name, &goal.desired, Instant::now());
+        let Some(instance) = desired.instance(name) else { continue };
+        let Some(election) = Election::of(desired, instance) else { continue };
+        let choice = match jvm.is_reported(|it| it.role == Role::Master) {
+            true => election.choose(&jvm.client, &desired.controllers).await.map(|(choice, _)| choice),
+            false => Ok(Choice::Nobody),
+        };
+        let note = elected::unfit_heir(&instance.launch);
+        let noted = choice.and_then(|choice| match choice {
+            Choice::Refusal(cause) => Ok(note.write(&(jvm.pid, cause))?),
+            _ => Ok(note.remove()?),
+        });
+        // Other parts of the agent report silent members and bad disks.
+        noted.unwrap_or_else(|error| debug!(instance = %name, "{name}: its heirs are not judged: {error:#}"));
+        sleep((began.elapsed() * SPARING).clamp(PAUSES[0], PAUSES[1])).await;
     }
 }

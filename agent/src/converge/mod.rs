@@ -154,6 +154,7 @@ impl Jvm {
             timers::run(beside()),
             lease::run(beside(), told),
             election::off_bad_disk(beside()),
+            election::watch_heirs(beside()),
             rewind::run(beside()),
             queues::run(beside()),
             retention::run(self.clone()),

@@ -166,6 +166,7 @@ pub(super) async fn serve_control(
         events: events.clone(),
         leaves,
         report: report.subscribe(),
+        desired: followers.desired.subscribe(),
         shutdown: watch::Sender::new(false),
         notifier: notifier.clone(),
     };

@@ -8,7 +8,7 @@ use crate::{
     converge::agreement,
     host::clock,
     resend::orphans,
-    store::{branches, divergence, lost_tables, mark, queues, rewind, scrub},
+    store::{branches, divergence, elected, lost_tables, mark, queues, rewind, scrub},
     supervise::Supervisor,
 };
 use rocketmq_agent_domain::{
@@ -68,11 +68,10 @@ pub(super) fn tell(
     {
         report.warnings.extend(warnings);
     }
-    if report.role == Role::Master
-        && let Ok(Some((pid, cause))) = orphans::owed(&instance.launch).read()
-        && report.pid == Some(pid)
-    {
-        report.warnings.push(cause);
+    if report.role == Role::Master {
+        let notes = [orphans::owed(&instance.launch), elected::unfit_heir(&instance.launch)];
+        let noted = notes.iter().filter_map(|it| it.read().ok()?).filter(|(pid, _)| report.pid == Some(*pid));
+        report.warnings.extend(noted.map(|(_, cause)| cause));
     }
     // A broker that takes over from this one would lack the lost tables too.
     let lost = lost_tables::cause(&instance.launch, clock::in_words);

@@ -5,15 +5,19 @@
 use super::{
     checkpoint,
     commit_log::{Files, boundary},
+    notes::Note,
 };
 use crate::{
     host::untrusted::paths,
     host::{accounts::Account, files, unprivileged, untrusted},
     rocketmq::remoting::Epoch,
 };
-use rocketmq_agent_domain::desired::{
-    Desired,
-    launch::{StoreFormat, StoreIdentity},
+use rocketmq_agent_domain::{
+    desired::{
+        Desired,
+        launch::{Launch, StoreFormat, StoreIdentity},
+    },
+    vocabulary::Cause,
 };
 use rustix::fs::OFlags;
 use std::{
@@ -24,6 +28,11 @@ use std::{
     time::{Duration, SystemTime},
 };
 use tokio::{sync::watch, time};
+
+/// Returns the note that no member can succeed the master with this pid without a loss.
+pub fn unfit_heir(launch: &Launch) -> Note<(u32, Cause)> {
+    Note::new(&launch.directory, "heir-unfit")
+}
 
 /// The broker's identity among the controllers, and the offset at which each master began (`BrokerMetadata`,
 /// `EpochFileCache`).

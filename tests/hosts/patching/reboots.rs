@@ -52,7 +52,9 @@ pub fn hosts_that_reboot_in_turn_fail_no_send(lab: &mut Lab) {
     let mut verdict = clients.all_is_delivered(lab);
     verdict.failed.remove("ordered");
     assert!(verdict.failed.is_empty(), "{:?}", verdict.failed);
-    assert!(answers.iter().all(|(status, end)| *status == Some(3) && end != "no-substitute"), "{answers:?}");
+    let ends: &[&str] =
+        if lab.instance("vm1", "controller").is_ok() { &["handed-over"] } else { &["drained", "time-limit"] };
+    assert!(answers.iter().all(|(status, end)| *status == Some(3) && ends.contains(&end.as_str())), "{answers:?}");
 }
 
 pub fn hosts_that_shut_down_together_wait_for_nobody(lab: &mut Lab) {

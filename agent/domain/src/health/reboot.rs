@@ -4,9 +4,9 @@
 use super::{
     access::Serves,
     cluster::ClusterReport,
-    finding::HOST_SHUTDOWN,
+    finding::{HEIR_UNFIT, HOST_SHUTDOWN},
     quiescence::{Clients, Puts},
-    report::{HostReport, InstanceReport, State},
+    report::{HostReport, InstanceReport, State, in_words},
     service::members,
     turn::Phase,
 };
@@ -23,6 +23,8 @@ use std::{collections::BTreeMap, time::Duration};
 pub const REMEMBERED: Duration = Duration::from_secs(120);
 /// An elected master has ended its fixed quorum by then. Its report does not say so.
 const NOTICED: Duration = Duration::from_secs(15);
+/// The time for the elections after a drain.
+pub const HANDOVER: Duration = Duration::from_secs(4);
 /// The drain ends before systemd ends it.
 const LONGEST: Duration = LIMIT.saturating_sub(Duration::from_secs(5));
 
@@ -39,6 +41,8 @@ pub fn tell(report: &mut InstanceReport) {
 #[serde(rename_all = "kebab-case")]
 pub enum End {
     Drained,
+    /// The controllers have also elected other masters.
+    HandedOver,
     NoSubstitute,
     TimeLimit,
 }
@@ -47,6 +51,9 @@ impl End {
     pub fn in_words(self) -> Text {
         match self {
             Self::Drained => text!("its clients have left [drained]", "客户端已经离开 [drained]"),
+            Self::HandedOver => {
+                text!("its groups have other masters [handed-over]", "它的组已有其他主节点 [handed-over]")
+            }
             Self::NoSubstitute => {
                 text!(
                     "no other master can take its clients [no-substitute]",
@@ -119,7 +126,7 @@ fn listens(host: &HostReport) -> bool {
     host.config.protocol.is_none_or(|own| own >= Protocol::REBOOTS)
 }
 
-/// Returns why a reboot of the host that made the report would fail sends now; `None` if it can be spared.
+/// Returns why a reboot of the host that made the report would fail sends or skip messages now; `None` if it can be spared.
 pub fn obstacle(report: &ClusterReport) -> Option<Text> {
     let name = &report.seen_from;
     let Some(own) = report.of_host(name).filter(|_| report.ready) else {
@@ -133,6 +140,11 @@ pub fn obstacle(report: &ClusterReport) -> Option<Text> {
     }
     if let Some(operation) = report.operations().first() {
         return Some(text!("the operation {} runs", "操作 {} 正在进行", operation.name));
+    }
+    for instance in &own.instances {
+        if let Some(why) = instance.warnings.iter().find(|it| HEIR_UNFIT.is(it)).map(in_words) {
+            return Some(text!("{}: {why}", "{}：{why}", instance.instance));
+        }
     }
     if own.instances.iter().any(|it| it.role == Role::Master) && !has_substitute(report) {
         return Some(text!(
@@ -199,6 +211,13 @@ mod tests {
     #[test]
     fn it_does_not_wait_if_nobody_can_take_its_clients() {
         assert_eq!([end(&cluster(tell, fenced)), end(&cluster(fenced, fenced))], [(End::NoSubstitute, 0); 2]);
+    }
+
+    #[test]
+    fn only_the_host_of_a_master_with_an_unfit_heir_must_stay() {
+        let cause = HEIR_UNFIT.with(&[("host", &"vm1"), ("found", &"T@G: 1"), ("group", &"broker-b")]);
+        let unfit = |it: &mut InstanceReport| it.warnings.push(cause.clone());
+        assert_eq!([cluster(|_| (), unfit), cluster(unfit, |_| ())].map(|it| obstacle(&it).is_some()), [true, false]);
     }
 
     #[test]

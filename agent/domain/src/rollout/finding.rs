@@ -75,11 +75,6 @@ findings! {
     NO_HANDOVER: "no-handover",
         "no other member took over as master with the group in sync", ""
         => "它的组没有换到另一个主节点并与之同步", "";
-    NO_HEIR: "no-handover",
-        "its member on {host} lacks unread messages: {found}",
-        "let these consumers catch up, or run `rocketmq-agent resync {group}` on {host}"
-        => "它在 {host} 上的成员缺少未读消息：{found}",
-        "让这些消费者赶上进度，或在 {host} 上运行 `rocketmq-agent resync {group}`";
     PERMISSION: "permission",
         "it still runs with {key} = {has}", ""
         => "它运行所用的 {key} = {has}", "";

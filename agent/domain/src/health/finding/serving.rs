@@ -184,6 +184,11 @@ findings! {
         "wait: that takes seconds. If it stays, read `journalctl -u rocketmq-agent`"
         => "它还不接收消息：它的日志可能丢了末尾，读得更远的消费者要先退回",
         "请等待：只需几秒。如果一直如此，查看 `journalctl -u rocketmq-agent`";
+    HEIR_UNFIT: "heir-unfit" [Risk],
+        "an election would skip unread messages that its member on {host} lacks: {found}",
+        "let these consumers catch up, or run `rocketmq-agent resync {group}` on {host}"
+        => "一旦选举，就会跳过它在 {host} 上的成员所缺少的未读消息：{found}",
+        "让这些消费者赶上进度，或在 {host} 上运行 `rocketmq-agent resync {group}`";
     NOT_REWOUND: "not-rewound" [Risk, Alarm],
         "its log lost its end at offset {offset}, and the agent cannot move its consumers back: they may skip new messages",
         "`journalctl -u rocketmq-agent` names the cause. The agent moves them back as soon as the broker lets it"
