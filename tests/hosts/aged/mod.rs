@@ -91,9 +91,12 @@ pub fn suites() -> Vec<Suite<Lab>> {
             claims: claims![Lab:
                 failover::init_sets_up_two_hosts_and_a_witness,
                 tables::a_resynced_member_starts_with_its_masters_topics_and_offsets,
+                tables::an_emptied_member_starts_with_its_masters_topics_and_offsets,
+                queues::a_former_master_forgets_a_reset_that_no_consumer_has_fetched,
                 queues::a_switchover_keeps_the_messages_of_a_topic_that_was_made_again,
                 queues::a_quiet_queue_keeps_its_end_in_a_resync_and_two_switchovers,
                 queues::no_switchover_leaves_unread_messages_behind,
+                queues::a_host_cannot_be_spared_while_an_election_would_skip_messages,
                 queues::a_master_whose_heir_becomes_unfit_serves_again_after_one_drain,
                 tables::an_election_hides_no_new_queue,
                 bring_up::stopping_the_hosts_leaves_no_abort_file,

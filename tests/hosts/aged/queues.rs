@@ -10,7 +10,7 @@ use crate::{
     truth::application::Application,
     vm,
 };
-use rocketmq_agent_domain::health::turn::Phase;
+use rocketmq_agent_domain::{admission::rewind::Reset, health::turn::Phase};
 
 pub(super) fn switch_over(lab: &Lab) {
     let heir = slave_host(lab);
@@ -92,6 +92,20 @@ pub fn a_quiet_queue_keeps_its_end_in_a_resync_and_two_switchovers(lab: &mut Lab
     delivers(lab, "Idle", "IdleReader", &new);
 }
 
+/// An election pins the offset of a group that does not run, as this reset does.
+pub fn a_former_master_forgets_a_reset_that_no_consumer_has_fetched(lab: &mut Lab) {
+    create(lab, GROUP, "Pinned");
+    lab.receive_all("Pinned", "PinnedReader", &send(lab, GROUP, "Pinned", "old", 10));
+    let (former, topic, group) = (master(lab, GROUP), "Pinned".into(), "PinnedReader".into());
+    lab.wait(former.reset_queue(&Reset { topic, group, queue: 0, offset: 10, was_beyond: false })).unwrap();
+    switch_over(lab);
+    lab.receive_all("Pinned", "PinnedReader", &send(lab, GROUP, "Pinned", "new", 20));
+    until(LONG / 4, "the former master has the group's offset", || {
+        lab.wait(former.consumer_offsets()).is_ok_and(|all| all["Pinned@PinnedReader"][&0] == 30)
+    });
+    assert_eq!(lab.wait(former.pull("PinnedReader", "Pinned", 0, 30, 1)).unwrap().next_offset, 30);
+}
+
 pub fn no_switchover_leaves_unread_messages_behind(lab: &mut Lab) {
     create(lab, GROUP, "Late");
     lab.receive_all("Late", "LateReader", &send(lab, GROUP, "Late", "read", 10));
@@ -105,6 +119,22 @@ pub fn no_switchover_leaves_unread_messages_behind(lab: &mut Lab) {
     lab.receive_all("Late", "LateReader", &unread);
     let preview = switchover("--dry-run");
     assert_eq!(preview.status.code(), Some(3), "{}", vm::text(&preview));
+}
+
+pub fn a_host_cannot_be_spared_while_an_election_would_skip_messages(lab: &mut Lab) {
+    create(lab, GROUP, "Behind");
+    lab.receive_all("Behind", "BehindReader", &send(lab, GROUP, "Behind", "read", 10));
+    let (unread, host) = (send(lab, GROUP, "Behind", "unread", 50), lab.host(lab.master_of(GROUP)));
+    grow(lab, GROUP, 30);
+    expire(lab, slave_host(lab));
+    until(LONG / 2, "the patch tool learns what would be skipped", || {
+        let answer = host.exec(&["rocketmq-agent", "host", "can-reboot"]);
+        answer.status.code() == Some(3) && vm::text(&answer).contains("Behind@BehindReader: 50")
+    });
+    lab.receive_all("Behind", "BehindReader", &unread);
+    until(LONG, "the warning ends", || {
+        lab.instance(host.name, GROUP).unwrap().warnings.iter().all(|it| it.id != "heir-unfit")
+    });
 }
 
 /// A reset during the drain makes messages unread that only the master has.

@@ -42,18 +42,28 @@ pub fn a_power_loss_hides_no_new_topic_or_queue_and_brings_back_no_removed_one(l
     assert_eq!(["Widened", "Shrunk", "Deleted"].map(queues), [Some((8, 8)), Some((1, 1)), None]);
 }
 
-/// The controllers may elect it before its broker has copied them.
-pub fn a_resynced_member_starts_with_its_masters_topics_and_offsets(lab: &mut Lab) {
-    widen(lab, "Known");
-    until_readable(lab, lab.master_of(GROUP), "Known");
+/// Checks the tables at the start that `renewal` causes. The controllers may elect it before its broker has copied them.
+fn starts_with_tables(lab: &Lab, topic: &str, renewal: &str) {
+    widen(lab, topic);
+    until_readable(lab, lab.master_of(GROUP), topic);
     let (vm, unit) = (lab.host(slave_host(lab)), format!("rocketmq-{GROUP}"));
     let old = [vm.property(&unit, "MainPID"), "0".to_owned()];
-    let mut resync = vm.begin(&["rocketmq-agent", "resync", GROUP, "--yes", "--wait"]);
+    let mut renewal = vm.begin(&["sh", "-ec", renewal]);
     until(LONG, "the next process runs", || !old.contains(&vm.property(&unit, "MainPID")));
     let table = |name| vm.read(&format!("/{DATA}/{GROUP}/store/config/{name}.json"));
-    assert!(table("topics").contains("Known") && table("consumerOffset").contains("Known@KnownReader"));
-    assert!(resync.wait().unwrap().success());
+    assert!(table("topics").contains(topic) && table("consumerOffset").contains(&format!("{topic}@{topic}Reader")));
+    assert!(renewal.wait().unwrap().success());
     lab.until_ready();
+}
+
+pub fn a_resynced_member_starts_with_its_masters_topics_and_offsets(lab: &mut Lab) {
+    starts_with_tables(lab, "Known", &format!("rocketmq-agent resync {GROUP} --yes --wait"));
+}
+
+pub fn an_emptied_member_starts_with_its_masters_topics_and_offsets(lab: &mut Lab) {
+    let empty =
+        format!("rocketmq-agent stop {GROUP} --now; rm -r /{DATA}/{GROUP}/store/*; rocketmq-agent start {GROUP}");
+    starts_with_tables(lab, "Kept", &empty);
 }
 
 pub fn an_election_hides_no_new_queue(lab: &mut Lab) {

@@ -50,6 +50,7 @@ pub fn suites() -> Vec<Suite<Lab>> {
             },
             claims: claims![Lab:
                 users::an_elected_master_admits_nobody_whom_the_former_one_refused,
+                users::members_rejoin_after_a_boot_with_the_key_as_a_credential_of_the_agent,
                 bring_up::stopping_the_hosts_leaves_no_abort_file,
             ],
         },

@@ -93,6 +93,19 @@ pub fn an_elected_master_admits_nobody_whom_the_former_one_refused(lab: &mut Lab
     lab.until_ready();
 }
 
+/// Admission has a unit of its own, which does not get the credential.
+pub fn members_rejoin_after_a_boot_with_the_key_as_a_credential_of_the_agent(lab: &mut Lab) {
+    let (vm, folder) = (lab.vm("vm2"), "/etc/systemd/system/rocketmq-agent.service.d");
+    vm.ok(&["mkdir", "-p", folder]);
+    vm.write(&format!("{folder}/key.conf"), "[Service]\nLoadCredential=acl.key:/root/acl.key\n");
+    vm.ok(&["mv", "/etc/rocketmq-agent/acl.key", "/root/acl.key"]);
+    vm.ok(&["sync"]);
+    vm.power_off();
+    lab.without("vm2", |lab| assert_eq!(lab.master_of(GROUP), "vm1"));
+    lab.vm("vm2").boot();
+    lab.until_ready();
+}
+
 pub fn a_resync_and_a_switchover_keep_users_and_enable_none(lab: &mut Lab) {
     for host in ["vm1", "vm2"] {
         ["hired", "gone"].iter().for_each(|name| admit(lab, host, name));
