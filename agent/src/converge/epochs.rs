@@ -9,7 +9,7 @@ use crate::{
 };
 use rocketmq_agent_domain::{
     admission::{
-        elected::{Epoch, fork_since},
+        elected::{Epoch, Leader, fork_since},
         rewind::Rewind,
     },
     desired::Instance,
@@ -46,15 +46,13 @@ async fn note(jvm: &Jvm, goal: &Goal, instance: &Instance, epochs: &[Epoch], is_
     let noted = note.read().unwrap_or_default();
     let Some(last) = epochs.last().filter(|last| noted != Some(**last)) else { return Ok(()) };
     let start = jvm.facts().and_then(|it| it.runtime.known()?.min_offset).unwrap_or_default();
-    match noted.and_then(|noted| fork_since(noted, epochs)) {
-        Some(_) if is_master && !is_elected(jvm, goal, instance).await => return Ok(()),
-        Some(fork) if is_master => {
+    if let Some(fork) = noted.and_then(|noted| fork_since(noted, epochs)) {
+        let Some(is_owed) = leader(jvm, goal, instance).await.owes_rewind(is_master) else { return Ok(()) };
+        if is_owed {
             let (fork, now) = (fork.max(start), clock::now());
             let at = first_time(jvm, instance, fork).await.map_or(now, |first| first.min(now));
             rewind::order(&instance.launch, Rewind { is_unfenced: true, ..Rewind::to(fork, at) })?;
         }
-        Some(_) if !has_watched_master(jvm).await => return Ok(()),
-        _ => {}
     }
     Ok(note.write(last)?)
 }
@@ -64,15 +62,17 @@ async fn first_time(jvm: &Jvm, instance: &Instance, fork: u64) -> Option<Timesta
     LocalLog::new(instance.launch.store.as_ref()?.commit_log.clone(), jvm.inputs.account).first_time(fork).await.ok()?
 }
 
-async fn is_elected(jvm: &Jvm, goal: &Goal, instance: &Instance) -> bool {
-    let Some(expected) = &instance.broker else { return false };
-    let state = lease::state(jvm, goal, expected).await;
-    state.is_ok_and(|it| it.master == Some(expected.client_address.to_string()))
-}
-
-/// Returns whether the agent of another member has seen that one lead, and so has given the order.
-async fn has_watched_master(jvm: &Jvm) -> bool {
+async fn leader(jvm: &Jvm, goal: &Goal, instance: &Instance) -> Leader {
+    let Some(expected) = &instance.broker else { return Leader::Unknown };
+    let master = lease::state(jvm, goal, expected).await.ok().and_then(|it| it.master);
+    if master == Some(expected.client_address.to_string()) {
+        return Leader::Own;
+    }
+    let Some(other) = expected.others().into_iter().find(|it| master == Some(it.client_address.to_string())) else {
+        return Leader::Unknown;
+    };
+    // Only that host counts: the report of the former master names it as one for some seconds more.
     let hosts = jvm.inputs.peers.others().await;
-    let mut all = hosts.values().filter_map(Fact::known).flat_map(|host| &host.instances);
-    all.any(|it| it.instance == jvm.name && it.role == Role::Master)
+    let mut all = hosts.get(&other.host).and_then(Fact::known).into_iter().flat_map(|host| &host.instances);
+    if all.any(|it| it.instance == jvm.name && it.role == Role::Master) { Leader::Other } else { Leader::Unknown }
 }

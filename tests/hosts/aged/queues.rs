@@ -14,9 +14,14 @@ use rocketmq_agent_domain::{admission::rewind::Reset, health::turn::Phase};
 
 pub(super) fn switch_over(lab: &Lab) {
     let heir = slave_host(lab);
+    let rewinds = || lab.host(heir).journal("rocketmq-agent", 10_000).matches("back to the fork").count();
+    let before = rewinds();
     println!("{}", ok(&lab.vms[0], &format!("group switchover {GROUP} --yes")));
     lab.until_ready();
     assert_eq!(lab.master_of(GROUP), heir);
+    if lab.instance(heir, "controller").is_ok() {
+        until(LONG / 4, "the elected master has moved its consumers", || rewinds() > before);
+    }
 }
 
 pub(super) fn upgrade(lab: &Lab) {

@@ -63,6 +63,27 @@ pub fn fork_since(known: Epoch, epochs: &[Epoch]) -> Option<u64> {
     epochs.get(next).filter(|it| it.epoch > 1).map(|it| it.start_offset)
 }
 
+/// Whom the controllers name as the master, as one member sees it.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum Leader {
+    Own,
+    /// Another member, whose agent has seen it lead, and so has moved its consumers back.
+    Other,
+    Unknown,
+}
+
+impl Leader {
+    /// Returns whether a member owes a rewind for a new epoch; `None` if that is not known yet. An elected broker shows
+    /// its epoch before its new id (`ReplicasManager.changeToMaster`), and has that id also before its first role.
+    pub fn owes_rewind(self, has_master_id: bool) -> Option<bool> {
+        match (self, has_master_id) {
+            (Self::Own, true) => Some(true),
+            (Self::Other, false) => Some(false),
+            _ => None,
+        }
+    }
+}
+
 #[cfg(test)]
 #[allow(clippy::unwrap_used)]
 mod tests {
@@ -78,6 +99,13 @@ mod tests {
 
     fn other(is_alive: bool, is_master: bool) -> Known {
         Known { id: 2, host: Some(vm2()), is_alive, is_master }
+    }
+
+    #[test]
+    fn an_epoch_is_settled_only_when_the_broker_and_the_controllers_agree() {
+        let answers =
+            [Leader::Own, Leader::Other, Leader::Unknown].map(|it| [true, false].map(|id| it.owes_rewind(id)));
+        assert_eq!(answers, [[Some(true), None], [None, Some(false)], [None, None]]);
     }
 
     #[test]
