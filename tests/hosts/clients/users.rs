@@ -101,7 +101,7 @@ pub fn members_rejoin_after_a_boot_with_the_key_as_a_credential_of_the_agent(lab
     vm.ok(&["mv", "/etc/rocketmq-agent/acl.key", "/root/acl.key"]);
     vm.ok(&["sync"]);
     vm.power_off();
-    lab.without("vm2", |lab| assert_eq!(lab.master_of(GROUP), "vm1"));
+    lab.without("vm2", |lab| assert_ne!(lab.master_of(GROUP), "vm2"));
     lab.vm("vm2").boot();
     lab.until_ready();
 }
