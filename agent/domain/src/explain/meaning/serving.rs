@@ -108,6 +108,10 @@ meanings! {
         "The process accepts connections but has not answered any request for a while." => "进程接受连接，但有一段时间没有回答任何请求。",
         "Connected clients wait and time out, and the NameServers may still list it." => "已连接的客户端会等到超时；NameServer 可能还一直列出它。",
         "`jcmd PID Thread.print` shows what it is doing. With supervision.on_hang = \"restart\" the agent restarts such a process." => "`jcmd PID Thread.print` 会显示它在忙什么；supervision.on_hang = \"restart\" 会结束这样的进程。";
+    "heir-unfit":
+        "Every member that the controllers could elect has deleted messages that a consumer group has not read." => "controller 能选出的每个成员，都已删除了某个消费组还没读的消息。",
+        "If this master stops or its host reboots, these messages are not delivered." => "如果这个主节点停止或它的主机重启，这些消息就不会投递。",
+        "Let the consumers catch up, or run `rocketmq-agent resync GROUP` on the other member's host." => "让消费者赶上进度，或在另一个成员的主机上运行 `rocketmq-agent resync GROUP`。";
     "host-shutdown":
         "The host shuts down, and its agent drains it first." => "主机正在关机，它的 agent 先让客户端离开。",
         "Its masters leave the route, and other masters stop waiting for its slaves. That takes at most a minute." => "它的主节点退出写路由，其他主节点不再等待它的从节点。这最多需要一分钟。",
@@ -196,10 +200,6 @@ meanings! {
         "A NameServer does not list the broker under its name and id." => "某个 NameServer 上没有以这个名字和 id 注册的 broker。",
         "Clients that ask that NameServer get `No route info of this topic`." => "问那个 NameServer 的客户端会得到 `No route info of this topic`。",
         "Wait: it registers every 30 s. If it stays, read its logs/rocketmqlogs/broker.log." => "它每 30 秒注册一次；如果一直如此，查看它的 logs/rocketmqlogs/broker.log。";
-    "heir-unfit":
-        "Every member that the controllers could elect has deleted messages that a consumer group has not read." => "controller 能选出的每个成员，都已删除了某个消费组还没读的消息。",
-        "If this master stops or its host reboots, these messages are not delivered." => "如果这个主节点停止或它的主机重启，这些消息就不会投递。",
-        "Let the consumers catch up, or run `rocketmq-agent resync GROUP` on the other member's host." => "让消费者赶上进度，或在另一个成员的主机上运行 `rocketmq-agent resync GROUP`。";
     "not-rewound":
         "A master that lost the end of its log has refused for two minutes to move its consumers back." => "丢了日志末尾的主节点已经两分钟拒绝退回消费进度。",
         "It takes sends again. A consumer that had read the lost messages skips as many new ones until it is moved back." => "它已恢复接收发送。读过丢失消息的消费者在被退回之前，会跳过同样多的新消息。",
