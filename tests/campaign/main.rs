@@ -117,8 +117,8 @@ fn a_destroyed_disk_excuses_a_loss_only_if_the_agent_said_that_it_had_the_only_c
     assert_eq!(broken(&lines), [NothingLost]);
     assert_eq!(broken(&format!("{lines}2150 MEMBER vm1 10.0.0.1 broker-a 1 sync-lowered")), []);
     let said_at =
-        |at| format!("{lines}8000 MEMBER vm1 10.0.0.1 broker-a 1\n{at} MEMBER vm1 10.0.0.1 broker-a 1 sync-lowered");
-    assert_eq!([4500, 9000].map(|at| broken(&said_at(at))), [vec![], vec![NothingLost]]);
+        |at| format!("{lines}11000 MEMBER vm1 10.0.0.1 broker-a 1\n{at} MEMBER vm1 10.0.0.1 broker-a 1 sync-lowered");
+    assert_eq!([4500, 12000].map(|at| broken(&said_at(at))), [vec![], vec![NothingLost]]);
 }
 
 #[test]
@@ -193,6 +193,17 @@ fn sends_and_the_whole_cluster_must_return_after_the_faults() {
     assert_eq!(broken("5000 CALM\n200000 WHOLE"), [SendsReturn]);
     assert_eq!(broken("5000 CALM\n100000 OK c-sync-1 broker-a\n200000 WHOLE"), []);
     assert_eq!(broken("5000 CALM\n9000 STUCK diverged"), [BecomesWhole]);
+}
+
+#[test]
+fn a_promotion_gives_only_its_group_two_more_minutes() {
+    let after = |(group, at)| {
+        broken(&format!(
+            "5000 CALM\n140000 TYPED vm1 0 group promote {group} --yes\n{at} OK c-sync-1 broker-a\n300000 WHOLE"
+        ))
+    };
+    let cases = [("broker-a", 250_000), ("broker-a", 270_000), ("broker-b", 250_000)];
+    assert_eq!(cases.map(after), [vec![], vec![SendsReturn], vec![SendsReturn]]);
 }
 
 #[test]

@@ -23,8 +23,8 @@ const FENCED: Millis = 8000;
 const ALONE: [&str; 2] = ["sync-lowered", "acknowledged-alone"];
 /// Those with which it names a file of messages that it does not deliver by itself.
 const ASIDE: [&str; 2] = ["messages-kept", "messages-set-aside"];
-/// The agent reports a change at its next probe, up to so much later.
-const PROBE: Millis = 5_000;
+/// The agent reports a change at its next probe, up to so much later. A probe waits 3 s for a silent host.
+const PROBE: Millis = 8_000;
 
 /// What SEND_OK means in a mode (docs/concepts/guarantees.md).
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]

@@ -7,6 +7,8 @@ use super::{
 
 /// Sends return within this time after the last fault. It includes the operator's patience and one command.
 pub const RETURN: Millis = 180_000;
+/// A promotion is the last resort. Its master then refuses sends for a minute, and clients need a new route.
+const PROMOTION: Millis = 120_000;
 /// Status may disagree with the clients for this long, because they learn of a new route only every 30 s.
 pub const DISAGREEMENT: Millis = 60_000;
 /// An agent whose answers are further apart was silent in between.
@@ -34,9 +36,16 @@ fn late_sends(history: &History, episode: &Episode) -> Option<Finding> {
     let calm = episode.calm.filter(|calm| episode.to > calm + RETURN)?;
     // A group that an episode adds also goes in it.
     let groups = history.samples.iter().filter(|(_, samples)| samples[0].at <= history.episodes[0].from + SILENCE);
-    let is_silent = |group: &&str| history.sends_between(calm, calm + RETURN).iter().all(|it| it.group != Some(group));
+    let deadline = |group: &str| {
+        let done = episode.commands.iter().filter(|it| it.status == "0" && it.at < calm + RETURN);
+        let promotions = done.filter(|it| it.command.split(' ').take(3).eq(["group", "promote", group]));
+        promotions.map(|it| it.at + PROMOTION).fold(calm + RETURN, Millis::max)
+    };
+    let is_silent =
+        |group: &&str| history.sends_between(calm, deadline(group)).iter().all(|it| it.group != Some(group));
     let group = groups.map(|((_, group), _)| *group).find(is_silent)?;
-    let what = format!("{group} acknowledged no send in the {} s after the last fault", RETURN / 1000);
+    let what =
+        format!("{group} acknowledged no send in the {} s after the last fault", (deadline(group) - calm) / 1000);
     Some(Finding { rule: Rule::SendsReturn, at: calm, what })
 }
 
