@@ -37,6 +37,18 @@ fn start_by_hand(vm: &Vm, instance: &str, file: &str, keys: &str) {
     vm.ok(&["mkdir", "-p", &format!("{copy}/conf"), &format!("{copy}/logs"), &format!("{copy}/tmp")]);
     // Of two lines with one key, the last one counts.
     vm.write(&format!("{copy}/conf/{file}"), &(vm.read(&format!("{own}/conf/{file}")).replace(&own, &copy) + keys));
+    // 4.x does not start without its file for logging.
+    vm.ok(&[
+        "find",
+        &format!("{own}/conf"),
+        "-name",
+        "logback_*.xml",
+        "-exec",
+        "cp",
+        "{}",
+        &format!("{copy}/conf"),
+        ";",
+    ]);
     vm.ok(&["chown", "-R", "rocketmq:", &copy]);
     let pid = vm.property(&format!("rocketmq-{instance}"), "MainPID");
     let read = |what: &str| vm.ok(&["cat", &format!("/proc/{pid}/{what}")]).replace(&own, &copy);
