@@ -301,7 +301,7 @@ mod tests {
     }
 
     #[test]
-    fn a_master_of_5_5_has_no_codec_threads_unless_it_enforces_tls_or_the_file_wants_them() {
+    fn a_master_of_5_5_keeps_codec_threads_only_for_tls_or_the_files_key() {
         let count = |(version, keys)| {
             let files = first_host(("2m-2s-sync", 2), version, 17, keys).files;
             files.iter().filter(|it| it.text.contains("serverNettyWorkerGroupEnable=false")).count()
