@@ -5,7 +5,10 @@
 use super::rewind::is_taken;
 use crate::rocketmq::remoting::{Broker, RemotingError};
 use rocketmq_agent_domain::{
-    admission::{elected::Epoch, rewind::queues},
+    admission::{
+        elected::Epoch,
+        rewind::{Reset, queues},
+    },
     rocketmq::topics::is_group_of_users,
 };
 use std::time::{Duration, Instant};
@@ -39,12 +42,33 @@ impl Pins {
         }
         let began = Instant::now();
         while let Some((topic, group, queue, offset)) = self.queues.last().filter(|_| began.elapsed() < STEP) {
-            match slave.pull(group, topic, *queue, *offset, 1).await {
-                Err(RemotingError::Malformed { .. }) => {}
-                answer => _ = is_taken(answer.map(drop))?,
-            }
+            pull(slave, group, topic, *queue, *offset).await?;
             self.queues.pop();
         }
         Ok(())
+    }
+}
+
+/// Ends the pins of groups that have not come back since a rewind. A pin would move their next consumer, wherever it seeks.
+///
+/// # Errors
+/// The master does not answer.
+pub(super) async fn release_idle(master: &Broker, resets: &[Reset]) -> Result<(), RemotingError> {
+    let mut groups = master.subscription_groups().await?;
+    groups.retain(|group, _| resets.iter().any(|it| it.group == *group));
+    for group in groups.keys() {
+        if master.consumers(group).await?.is_empty() {
+            for it in resets.iter().filter(|it| it.group == *group) {
+                pull(master, group, &it.topic, it.queue, it.offset).await?;
+            }
+        }
+    }
+    Ok(())
+}
+
+async fn pull(broker: &Broker, group: &str, topic: &str, queue: u32, offset: i64) -> Result<(), RemotingError> {
+    match broker.pull(group, topic, queue, offset, 1).await {
+        Err(RemotingError::Malformed { .. }) => Ok(()),
+        answer => is_taken(answer.map(drop)).map(drop),
     }
 }

@@ -1,7 +1,12 @@
 //! Moves the consumers of a master back to the fork, after its log was shortened. Every round of the probe wakes it.
 //! Admission, [`numbering`] or a [`Review`] leaves the order; the rules are in `rocketmq_agent_domain::admission::rewind`.
 
-use super::{Goal, Jvm, epochs::Review, numbering, pins::Pins};
+use super::{
+    Goal, Jvm,
+    epochs::Review,
+    numbering,
+    pins::{self, Pins},
+};
 use crate::{
     host::clock,
     rocketmq::remoting::{Broker, RemotingError},
@@ -43,6 +48,8 @@ struct Run {
     /// The entries and queueIds that need no further reset.
     done: BTreeSet<(String, u32)>,
     forks: QueueForks,
+    /// The resets that were only meant for a running consumer: no stored offset was behind the fork.
+    precautions: Vec<Reset>,
 }
 
 /// A running master.
@@ -128,7 +135,14 @@ fn resets_itself(jvm: &Jvm, role: Role) -> Option<bool> {
 
 impl Run {
     fn new(ordered_at: Timestamp) -> Self {
-        Self { ordered_at, began: Instant::now(), first: None, done: BTreeSet::new(), forks: QueueForks::new() }
+        Self {
+            ordered_at,
+            began: Instant::now(),
+            first: None,
+            done: BTreeSet::new(),
+            forks: QueueForks::new(),
+            precautions: Vec::new(),
+        }
     }
 
     async fn step(&mut self, master: &Master<'_>, order: &Rewind) -> anyhow::Result<()> {
@@ -164,13 +178,22 @@ impl Run {
         next.forget_moved(&present);
         let (name, note) = (&master.instance.launch.instance, rewind::note(&master.instance.launch));
         if !order.is_applied {
+            self.precautions = resets.iter().filter(|it| resets_itself && !it.was_beyond).cloned().collect();
             let (all, beyond) = (resets.len(), resets.iter().filter(|reset| reset.was_beyond).count());
             info!(instance = %name, "{name}: set {all} consumer offsets, {beyond} of them back to the fork at {}", order.fork);
         }
         match () {
             // A newer order came meanwhile.
             () if note.read()?.as_ref() != Some(order) => {}
-            () if order.is_applied && self.began.elapsed() >= WINDOW => note.remove()?,
+            () if order.is_applied && self.began.elapsed() >= WINDOW => {
+                self.precautions
+                    .retain(|it| next.ceilings.get(&it.entry()).is_some_and(|all| all.contains_key(&it.queue)));
+                pins::release_idle(broker, &self.precautions).await?;
+                // That takes time, and a newer order may have come.
+                if note.read()?.as_ref() == Some(order) {
+                    note.remove()?;
+                }
+            }
             () if next != *order => note.write(&next)?,
             () => {}
         }
