@@ -207,6 +207,13 @@ mod tests {
     }
 
     #[test]
+    fn a_group_with_another_generation_of_access_control_is_named() {
+        let file = "[acl]\naccess_key = \"administrator\"\n[[group]]\nname = \"a\"\nhosts = [\"vm1\"]\nversion = ";
+        let is_named = |own| warned("5.1.4", &format!("{file}\"{own}\"\n")).contains(&(13, "ends-promise"));
+        assert!(is_named("5.5.0") && !is_named("5.2.0"));
+    }
+
+    #[test]
     fn a_key_that_does_nothing_without_another_one_is_named() {
         for (key, other) in [("enableLmq", "enableMultiDispatch"), ("enableRemoteEscape", "enableSlaveActingMaster")] {
             let found = warned("5.5.0", &format!("[broker.config]\n{key} = true\n"));

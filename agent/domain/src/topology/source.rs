@@ -1,7 +1,10 @@
 //! The rules for `rocketmq.source` and its checksum.
 
 use super::{Release, ReleaseSource, checks::judge_absolute};
-use crate::cluster_file::{At, ClusterFile, ReleaseFile, problem::Problems};
+use crate::{
+    cluster_file::{At, ClusterFile, ReleaseFile, problem::Problems},
+    rocketmq::acl::Generation,
+};
 
 pub(super) fn read_source(file: &ClusterFile, problems: &mut Problems<'_>) -> Option<ReleaseSource> {
     judge_absolute(file.base_dir.as_ref(), "cluster.base_dir", problems);
@@ -38,6 +41,15 @@ pub(super) fn of_section(
             ),
         );
         return None;
+    }
+    let has_other_acl = Generation::for_version(version.value) != Generation::for_version(of_cluster);
+    if has_other_acl && file.acl.is_some() && section != "namesrv" {
+        let what = text!(
+            "has other access control than {of_cluster}, so this group may admit everybody",
+            "的访问控制与 {of_cluster} 不同，这个组可能接纳所有人"
+        );
+        let fix = text!("upgrade the whole cluster", "请升级整个集群");
+        problems.warn(version.at, "ends-promise", format!("{section}.version"), what, fix);
     }
     let (old, new) = (of_cluster.to_string(), version.value.to_string());
     let derived = file.source.as_ref().filter(|source| source.value.contains(&old));
