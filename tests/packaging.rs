@@ -85,7 +85,8 @@ fn every_file_that_the_unit_or_a_script_names_is_in_the_package() {
                 !named.is_empty() || file.ends_with("postrm"),
                 "{file} names nothing: does this test still read it?"
             );
-            for path in named {
+            // A pattern for all clusters must match the files of the first.
+            for path in named.iter().map(|it| it.replace("rocketmq-agent*/", "rocketmq-agent/")) {
                 assert!(assets.contains_key(&path), "{file} names {path}, which is not packaged");
             }
         }

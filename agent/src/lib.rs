@@ -34,6 +34,8 @@ pub mod probe;
 
 pub mod converge;
 
+pub mod handover;
+
 pub mod rollout;
 
 pub mod notify;

@@ -5,6 +5,9 @@ if [ "$1" -eq 0 ] && [ -d /run/systemd/system ]; then
     # The agents of further clusters. Of a template, `disable` disables every instance.
     systemctl stop 'rocketmq-agent@*.service' || :
     systemctl --no-reload disable rocketmq-agent@.service || :
+    for settings in /etc/rocketmq-agent*/agent.toml; do
+        /usr/bin/rocketmq-agent --config "$settings" name-fences || :
+    done
 fi
 if [ "$1" -eq 0 ]; then /usr/bin/rocketmq-agent fit-units || :; fi
 exit 0

@@ -49,6 +49,7 @@ pub fn instance(instance: &str, role: Role, address: &str) -> InstanceReport {
         role,
         broker_id,
         leader: None,
+        foreign: false,
         address: address.into(),
         state: State::Ready,
         answers: true,

@@ -11,7 +11,7 @@ use std::{
     collections::{BTreeMap, BTreeSet, HashMap},
     io,
     net::SocketAddr,
-    sync::{Arc, Mutex, PoisonError},
+    sync::{Arc, Mutex, OnceLock, PoisonError},
     time::Duration,
 };
 
@@ -29,6 +29,13 @@ use tokio::{
     net::TcpStream,
     time::{Instant, timeout_at},
 };
+
+static IS_READ_ONLY: OnceLock<fn() -> bool> = OnceLock::new();
+
+/// Keeps every client of this process from sending a write while a condition holds.
+pub fn withhold_writes_while(condition: fn() -> bool) {
+    IS_READ_ONLY.get_or_init(|| condition);
+}
 
 /// A request, before it gets an address and an opaque (request id).
 #[derive(Debug, Clone)]
@@ -166,6 +173,9 @@ impl Client {
         (deadline, timeout): (Instant, Duration),
     ) -> Result<RemotingCommand, RemotingError> {
         let code = request.code;
+        if !code.is_read() && IS_READ_ONLY.get().is_some_and(|holds| holds()) {
+            return Err(RemotingError::Withheld { address: address.to_owned(), request: code });
+        }
         let slot = self.slot(address);
         let (connection, throttle) = timeout_at(deadline, self.connection(address, &slot))
             .await

@@ -103,6 +103,40 @@ impl RequestCode {
         self as i32
     }
 
+    /// Returns whether the request changes nothing. A code that is not listed counts as a write.
+    pub const fn is_read(self) -> bool {
+        matches!(
+            self,
+            Self::PullMessage
+                | Self::GetAllTopicConfig
+                | Self::GetBrokerConfig
+                | Self::GetBrokerRuntimeInfo
+                | Self::GetMaxOffset
+                | Self::GetMinOffset
+                | Self::GetEarliestMsgStoretime
+                | Self::ViewMessageById
+                | Self::GetAllConsumerOffset
+                | Self::GetAllDelayOffset
+                | Self::GetRouteInfoByTopic
+                | Self::GetBrokerClusterInfo
+                | Self::GetAllSubscriptionGroupConfig
+                | Self::GetConsumerConnectionList
+                | Self::GetConsumeStats
+                | Self::GetKvListByNamespace
+                | Self::GetNamesrvConfig
+                | Self::GetAllProducerInfo
+                | Self::GetTopicStatsInfo
+                | Self::GetAllTopicListFromNameserver
+                | Self::GetConsumerRunningInfo
+                | Self::GetBrokerHaStatus
+                | Self::ControllerGetMetadataInfo
+                | Self::ControllerGetSyncStateData
+                | Self::GetBrokerEpochCache
+                | Self::AuthListUser
+                | Self::AuthListAcl
+        )
+    }
+
     /// Returns RocketMQ's own name, as in its logs and sources.
     pub const fn name(self) -> &'static str {
         match self {

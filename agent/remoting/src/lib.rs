@@ -75,7 +75,7 @@ mod user;
 mod wake_up;
 
 pub use broker::{Broker, offsets_of};
-pub use client::{Client, Request};
+pub use client::{Client, Request, withhold_writes_while};
 pub use code::{RequestCode, ResponseCode};
 pub use controller::{Controller, ControllerMetadata, Epoch, Replica, SyncState};
 pub use credential::Credential;

@@ -7,7 +7,7 @@ use crate::{
         commit_log::{LocalLog, Log, LogError, PIECE, Source},
         mark,
         room::lacks_room,
-        set_aside::{set_aside, set_timers_aside},
+        set_aside::{beside_log, set_aside, set_timers_aside},
     },
 };
 use anyhow::ensure;
@@ -41,8 +41,9 @@ impl Seeker<'_> {
 
     /// Moves the store aside, or only its log's files `from` an offset on. Returns their new folder.
     pub(super) async fn set_aside(&self, from: Option<u64>) -> anyhow::Result<PathBuf> {
+        let beside = beside_log(self.launch, self.store)?;
         let (name, store, folder) = (self.name(), self.store.clone(), self.begin_resync()?);
-        let there = if from.is_some() { store.commit_log.with_file_name(&folder) } else { store.root.join(&folder) };
+        let there = if from.is_some() { beside.join(&folder) } else { store.root.join(&folder) };
         if let Some(from) = from {
             self.leave_open().await?;
             let log = there.join("commitlog");
@@ -51,7 +52,7 @@ impl Seeker<'_> {
         } else {
             self.log
                 .with(move |_| {
-                    set_aside(&store, &folder).map_err(|source| LogError::Write { path: store.root, source })
+                    set_aside(&store, &beside, &folder).map_err(|source| LogError::Write { path: store.root, source })
                 })
                 .await?;
             warn!(instance = %name, "{name}: its store was moved to {}, and it copies all messages again", there.display());
@@ -79,7 +80,7 @@ impl Seeker<'_> {
     /// Fetches the newest file first, so that the log has no hole after an interruption.
     pub(super) async fn fetch_history(&self, host: &HostName, range: Range<u64>) -> anyhow::Result<()> {
         let (master, began, folder) = (self.log_on(host)?, Instant::now(), self.begin_resync()?);
-        let draft = LocalLog::new(self.store.commit_log.with_file_name(DRAFT), self.admission.account);
+        let draft = LocalLog::new(beside_log(self.launch, self.store)?.join(DRAFT), self.admission.account);
         self.in_store(|store| set_timers_aside(&store.root, &folder))??;
         self.delete_draft()?;
         let size = self.log.with(|files| Ok(files.file_size())).await?;
@@ -100,7 +101,7 @@ impl Seeker<'_> {
 
     fn delete_draft(&self) -> std::io::Result<()> {
         let deleted = self.in_store(|store| {
-            untrusted::delete(untrusted::folder(&store.commit_log.with_file_name(""))?, DRAFT.as_ref())
+            untrusted::delete(untrusted::folder(&beside_log(self.launch, store)?)?, DRAFT.as_ref())
         })?;
         untrusted::if_there(deleted).map(drop)
     }

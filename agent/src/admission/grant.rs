@@ -5,6 +5,7 @@ use crate::{
     host::{
         clock,
         files::{self, FileError},
+        hands,
     },
     store::{branches, commit_log::Files, delivered, elected, mark, master_tables, offsets, rewind},
 };
@@ -56,8 +57,11 @@ impl Seeker<'_> {
             true => offsets::newest(&channel::client(&self.inventory.desired), &self.launch.offsets_of).await.ok(),
             false => None,
         };
+        if grant.joins.is_some() {
+            hands::may_write()?;
+        }
         self.record(&grant, of_slaves.map(|(_, offsets)| offsets))?;
-        if self.launch.role == Role::Member && grant.consumers == Consumers::FollowMaster {
+        if self.launch.role == Role::Member && grant.consumers == Consumers::FollowMaster && !hands::are_off() {
             self.fetch_tables(&grant.partner).await?;
         }
         while grant.end.is_some() && !is_rendered(instance)? {

@@ -135,6 +135,7 @@ impl Admission {
                 "agent 不能复制 {name} 的存储格式：请手动把它的存储移到一边"
             ));
         }
+        crate::store::set_aside::beside_log(launch, store)?;
         let log = seeker.log_on(master).ok().context(text!(
             "the hosts share no secret: create one with `rocketmq-agent secret new`",
             "各主机没有共同的密钥：`rocketmq-agent secret new` 会生成一个"

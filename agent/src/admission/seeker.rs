@@ -6,18 +6,20 @@ use super::{
 };
 use crate::{
     config::inventory::Inventory,
-    host::{clock, unprivileged},
+    host::{clock, hands, unprivileged},
     rocketmq::remoting::RemotingError,
     store::{
-        commit_log::{LocalLog, Pair, Side},
+        binds,
+        commit_log::{Bounds, LocalLog, Pair, Side},
         mark, rewind,
     },
     sync::{AddressBook, LinkError, PairError, RemoteLog},
 };
 use anyhow::Context;
 use rocketmq_agent_domain::{
-    admission::start::{Answer, Facts, Failure, Note, Peer, Removal, Request},
+    admission::start::{Answer, Facts, Failure, Note, Peer, Question, Removal, Repair, Request},
     desired::launch::{Launch, StoreIdentity},
+    rocketmq::commit_log::Filled,
     vocabulary::{HostName, InstanceName, Role},
 };
 use std::{collections::BTreeMap, fs::File, io, sync::Arc};
@@ -55,6 +57,7 @@ impl<'s> Seeker<'s> {
         let (instance, store) =
             found.with_context(|| text!("{host} has no broker {name}", "{host} 没有 broker {name}"))?;
         let (launch, placement, policy) = (&instance.launch, &cluster.placement, cluster.topology.sync);
+        binds::require(launch)?;
         let timeline = mark::timeline(launch)?;
         let facts =
             Facts { host, instance, placement, policy, timeline, has_channel: false, in_words: clock::in_words };
@@ -87,6 +90,9 @@ impl<'s> Seeker<'s> {
     pub async fn perform(&mut self, request: Request) -> Result<Answer, Failure> {
         let answer = match request {
             Request::Ask(question) => self.answer(question).await,
+            Request::Repair(_) | Request::SetAside(_) if let Err(why) = hands::may_write() => {
+                self.without_writing(request).await.and_then(|answer| answer.context(why))
+            }
             Request::Repair(repair) => self.repair(repair).await,
             Request::SetAside(Removal::Messages { part, is_resent }) => {
                 self.copy_out(part, is_resent).await.map(Answer::File)
@@ -96,6 +102,22 @@ impl<'s> Seeker<'s> {
             Request::Note(note) => self.note(note).await.map(|()| Answer::Done),
         };
         answer.map_err(failure)
+    }
+
+    /// Answers a request for a repair if nothing needs one.
+    async fn without_writing(&mut self, request: Request) -> anyhow::Result<Option<Answer>> {
+        Ok(match request {
+            Request::Repair(Repair::Damage) => {
+                let flaws = self.log.with(|files| files.flaws_at_start(Bounds::default())).await?;
+                flaws.is_empty().then_some(Answer::Obstacle(None))
+            }
+            Request::Repair(Repair::FillFromBroker { host, range, grows: false, .. }) => {
+                let is_same =
+                    matches!(self.answer(Question::BrokerHas(host, range.clone())).await?, Answer::Flag(true));
+                is_same.then_some(Answer::Filled(Filled::To(range.end)))
+            }
+            _ => None,
+        })
     }
 
     async fn note(&self, note: Note) -> anyhow::Result<()> {

@@ -185,6 +185,9 @@ async fn commit(settings: &Settings, change: Change<'_>, how: &How) -> anyhow::R
             if ["alone_on_4x", "after_updates"].into_iter().any(has_key) {
                 all_speak(&asked, Protocol::REBOOTS)?;
             }
+            if next.topology.layers.has_exact_stores() || has_key("carry_from") {
+                all_speak(&asked, Protocol::ADOPTIONS)?;
+            }
             let answers = |host: &HostName| asked.iter().any(|it| it.host == *host && it.state.is_some());
             let before = held.document().placement();
             leaving = unread::of_leaving(held.document(), &next).await;

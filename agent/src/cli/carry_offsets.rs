@@ -2,7 +2,7 @@
 //! (ExecStartPre), under the instance's lock. It needs no file: addresses and folders are arguments.
 
 use super::{exit_code, log};
-use crate::{admission::Admission, config::settings::Settings, store::offsets};
+use crate::{admission::Admission, config::settings::Settings, host::hands, store::offsets};
 use rocketmq_agent_domain::vocabulary::InstanceName;
 use std::{net::SocketAddr, path::PathBuf, process::ExitCode};
 
@@ -26,7 +26,9 @@ impl CarryOffsets {
         let over_tls = self.tls.into_iter().collect();
         let permit = self.instance.and_then(|name| Admission::of_host(&settings).permit(&name));
         let has_all = permit.is_some_and(|permit| permit.has_all_of_slave());
-        offsets::carry(&self.store, &self.folder, &self.slave, over_tls, None, has_all).await;
+        if !hands::are_off() {
+            offsets::carry(&self.store, &self.folder, &self.slave, over_tls, None, has_all).await;
+        }
         Ok(exit_code::code(exit_code::OK))
     }
 }

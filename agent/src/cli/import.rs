@@ -15,13 +15,15 @@ use crate::{
 };
 use anyhow::{Context, bail};
 use rocketmq_agent_domain::{
+    desired::namesrv_addresses,
     language::Text,
     operations::import::{Found, Running, cluster_file, generation},
-    placement::MASTER_ID,
+    placement::{MASTER_ID, Placement},
     rocketmq::{
         acl::{AccessKey, Generation},
         topics::{Tables, is_of_users},
     },
+    topology::Topology,
     vocabulary::{Address, ClusterName, Endpoint, HostName, Version},
 };
 use std::{
@@ -73,15 +75,9 @@ fn named(text: &str) -> Result<(HostName, IpAddr), Text> {
 
 impl Import {
     pub(super) async fn run(self) -> anyhow::Result<ExitCode> {
-        let client = Client::new(TIMEOUT);
-        if let (Some(name), Some(key_file)) = (&self.access_key, &self.key_file) {
-            client.sign_as(Some(Credential::new(name.as_str(), acl::read_key(key_file)?)));
-        }
         let mut notes = Vec::new();
-        let mut found = self.found(&client, &mut notes).await.map_err(|error| self.with_hint(error))?;
-        if self.topics {
-            add_tables(&client, &mut found, &mut notes).await?;
-        } else {
+        let found = self.look(&self.client()?, &mut notes).await?;
+        if !self.topics {
             notes.push(text!(
                 "topics, consumer groups and users of ACL 2.0 stay in the brokers' stores; --topics writes them into the file too",
                 "主题、消费组和 ACL 2.0 的用户保留在 broker 的存储中；加上 --topics 会把它们也写入文件"
@@ -95,6 +91,22 @@ impl Import {
         // Validate the file, so that the user learns at once what to change in it.
         Cluster::from_text(Path::new("cluster.toml"), imported.text, None)?;
         Ok(exit_code::code(exit_code::OK))
+    }
+
+    pub(super) fn client(&self) -> anyhow::Result<Client> {
+        let client = Client::new(TIMEOUT);
+        if let (Some(name), Some(key_file)) = (&self.access_key, &self.key_file) {
+            client.sign_as(Some(Credential::new(name.as_str(), acl::read_key(key_file)?)));
+        }
+        Ok(client)
+    }
+
+    pub(super) async fn look(&self, client: &Client, notes: &mut Vec<Text>) -> anyhow::Result<Found> {
+        let mut found = self.found(client, notes).await.map_err(|error| self.with_hint(error))?;
+        if self.topics {
+            add_tables(client, &mut found, notes).await?;
+        }
+        Ok(found)
     }
 
     fn with_hint(&self, error: anyhow::Error) -> anyhow::Error {
@@ -169,6 +181,15 @@ impl Import {
         let names = self.hosts.iter().map(|(name, address)| (*address, name.clone())).collect();
         Ok(Found { cluster, version, namesrvs, brokers, access_key: self.access_key.clone(), names })
     }
+}
+
+/// Returns how the brokers of a cluster file run now.
+pub(super) async fn running(topology: &Topology, placement: &Placement) -> anyhow::Result<Found> {
+    let namesrv = Namesrvs(namesrv_addresses(topology, placement, |host| host.address));
+    let (name, access_key) = (Some(topology.name.clone()), topology.acl.as_ref().map(|it| it.access_key.clone()));
+    let import =
+        Import { namesrv, name, hosts: Vec::new(), access_key, key_file: None, topics: !topology.declared.is_empty() };
+    import.look(&acl::client(topology, placement, TIMEOUT)?, &mut Vec::new()).await
 }
 
 /// Returns the NameServers of the command line and of each broker's `namesrvAddr`. Notes the entries that lead nowhere.

@@ -11,7 +11,7 @@ use crate::{
     config::{cluster::Cluster, inventory::Inventory, neighbours, settings::Settings},
     daemon::goal,
     doctor,
-    host::machine,
+    host::{hands, machine},
     rocketmq::distribution::DistributionSource,
     setup,
     sync::trust::{self, Secrets},
@@ -38,10 +38,15 @@ use std::{
 /// How long the tokens are valid that it prints.
 const VALID: Span = Span(Duration::from_secs(3600));
 
+pub(super) const WATCHES: Text = Text::fixed(
+    "the agent only watches: see `rocketmq-agent status`. `rocketmq-agent adopt` takes the cluster over",
+    "agent 只观察：见 `rocketmq-agent status`。`rocketmq-agent adopt` 会接管集群",
+);
+
 /// `init` looks for free ports for so many clusters on a host.
 const MOST_CLUSTERS: u16 = 10;
 
-#[derive(Debug, clap::Args)]
+#[derive(Debug, Default, clap::Args)]
 pub(super) struct Init {
     #[arg(long = "host", value_name = "NAME=ADDRESS", help = help!("A host and the address at which the others reach it; once for each host, this one included", "主机和别的主机连它用的地址；每台写一次，包括这一台"))]
     hosts: Vec<OfHosts<Address>>,
@@ -150,6 +155,7 @@ impl Init {
             say(text!("run this on {host} within an hour:\n  {line}", "请在一小时之内在 {host} 上运行：\n  {line}"))?;
         }
         let starts = match cluster.topology.hosts.len() {
+            _ if hands::are_off() => WATCHES,
             1 => text!(
                 "RocketMQ starts now: `rocketmq-agent status --watch` shows it",
                 "RocketMQ 正在启动：`rocketmq-agent status --watch` 显示进展"
@@ -271,7 +277,7 @@ fn usual_name() -> anyhow::Result<ClusterName> {
 }
 
 /// Returns the path or URL of a release as the cluster file has it.
-fn found(release: &str) -> anyhow::Result<String> {
+pub(super) fn found(release: &str) -> anyhow::Result<String> {
     let release = if Path::new(release).exists() { release } else { trimmed(release) };
     if let DistributionSource::Url(url) = DistributionSource::parse(release) {
         return Ok(url);

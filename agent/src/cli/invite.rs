@@ -80,5 +80,6 @@ pub(super) fn line(
     let sudo = if env::var_os("SUDO_USER").is_some() { "sudo " } else { "" };
     let address = SocketAddr::new(issuer.address, issuer.sync_port);
     let own = settings.names.option();
-    Ok(format!("{sudo}rocketmq-agent{own} join {address} --token {}", token.reveal()))
+    let watch = if crate::host::hands::are_off() { " --watch" } else { "" };
+    Ok(format!("{sudo}rocketmq-agent{own} join {address}{watch} --token {}", token.reveal()))
 }

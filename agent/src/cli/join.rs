@@ -38,6 +38,8 @@ pub(super) struct Join {
     token: Typed,
     #[arg(long = "as", value_name = "NAME", help = help!("This host is NAME, although it does not have the address that the cluster file says", "这台主机就是 NAME，虽然它没有集群文件中的那个地址"))]
     name: Option<HostName>,
+    #[arg(long, help = help!("Begin with the agent's hands off", "让 agent 以放手状态开始"))]
+    watch: bool,
 }
 
 /// A token as it was typed, which no message shows.
@@ -93,6 +95,9 @@ impl Join {
             // With the secret the token is used. If anything fails after that, the same command goes on from there.
             let secrets = if has_secret { None } else { Some(issuer.secret().await?) };
             fetch_key(&issuer, &cluster, name).await?;
+            if self.watch {
+                setup::watch_only(config)?;
+            }
             if is_unnamed {
                 setup::name_host(config, name)?;
             }
@@ -198,6 +203,7 @@ async fn follow(settings: &Settings, me: &HostName, issuer: &Host) -> anyhow::Re
     let absent = absent.collect::<Vec<_>>().join(", ");
     let own = settings.names.option();
     let words = match absent.is_empty() {
+        true if crate::host::hands::are_off() => init::WATCHES,
         true => text!(
             "{} sees this host. `rocketmq-agent{own} status --watch` shows how RocketMQ starts",
             "{} 看到了这台主机。`rocketmq-agent{own} status --watch` 显示 RocketMQ 的启动进展",

@@ -211,7 +211,9 @@ impl Order {
                     let mut why: String =
                         text!("{place} was not changed: {}", "{place} 保持原样：{}", in_words(&cause)).into();
                     let may_skip = !self.now;
-                    if may_skip && !["no-such-instance", "not-running"].contains(&cause.id.as_str()) {
+                    if may_skip
+                        && !["no-such-instance", "not-running", "hands-off", "not-adopted"].contains(&cause.id.as_str())
+                    {
                         why += &text!(
                             "\n`rocketmq-agent {word} {place} --now` does it anyway",
                             "\n`rocketmq-agent {word} {place} --now` 仍然会照做"

@@ -3,7 +3,7 @@
 use clap::{Command, builder::Styles};
 use rocketmq_agent_domain::language::Text;
 
-fn tasks() -> [(Text, &'static [&'static str]); 7] {
+fn tasks() -> [(Text, &'static [&'static str]); 8] {
     [
         (
             text!("Observe and diagnose", "查看和诊断"),
@@ -22,6 +22,7 @@ fn tasks() -> [(Text, &'static [&'static str]); 7] {
             &["backup", "restore", "copy-topics", "unread", "resync", "rewind", "scrub", "messages"],
         ),
         (text!("Set up a cluster", "建立集群"), &["init", "join", "invite", "import", "bundle", "secret"]),
+        (text!("Take over and let go", "接管和放手"), &["watch", "adopt", "give-back", "hands-off", "hands-on"]),
         (text!("Test failures and alerts", "测试故障和告警"), &["drill", "notify"]),
         (text!("For tools and units", "供工具和单元使用"), &["render", "schema", "config", "document", "run"]),
     ]

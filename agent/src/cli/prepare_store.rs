@@ -2,7 +2,7 @@
 //! the instance's lock.
 
 use super::{exit_code, log};
-use crate::store::recovery;
+use crate::{host::hands, store::recovery};
 use std::{path::PathBuf, process::ExitCode};
 
 #[derive(Debug, clap::Args)]
@@ -16,7 +16,9 @@ pub(super) struct PrepareStore {
 impl PrepareStore {
     pub(super) fn run(self) -> ExitCode {
         log::init();
-        recovery::prepare(&self.store, &self.commit_log, None);
+        if !hands::are_off() {
+            recovery::prepare(&self.store, &self.commit_log, None);
+        }
         exit_code::code(exit_code::OK)
     }
 }

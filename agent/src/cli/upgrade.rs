@@ -6,7 +6,11 @@ use super::{
     operation::{Committed, Planned},
     orders,
 };
-use crate::{config::settings::Settings, control::Decision, rocketmq::downgrade};
+use crate::{
+    config::settings::Settings,
+    control::{Decision, Wish},
+    rocketmq::downgrade,
+};
 use anyhow::bail;
 use rocketmq_agent_domain::{
     cluster_file::{choices::Restart, release::NamedRelease},
@@ -15,6 +19,7 @@ use rocketmq_agent_domain::{
         upgrade::{stages, trial, unhealthy, unsettled},
     },
     register::document::intent::{self, Aim},
+    rocketmq::acl::Generation,
     vocabulary::{BrokerName, Role, Span, Version},
 };
 use std::{process::ExitCode, sync::Arc};
@@ -78,6 +83,7 @@ impl Upgrade {
         if let Some(why) = downgrade::obstacles(document, &last.topology).await.first() {
             bail!(text!("nothing was changed: {why}", "没有做任何更改：{why}"));
         }
+        check_accounts(&cluster, &upgrade).await?;
         for (number, stage) in (1..).zip(&stages).filter(|_| stages.len() > 1) {
             say(text!("stage {number}: {}", "第 {number} 阶段：{}", stage.scope.in_words()))?;
         }
@@ -99,4 +105,24 @@ impl Upgrade {
         let edit = Edit::File(first.text.clone(), Some(trial(&upgrade, placement)));
         cluster.submit(Aim::Upgrade(upgrade), edit, &how).await
     }
+}
+
+/// Refuses the step from ACL 1.0 to 2.0 if it would change anybody's rights.
+async fn check_accounts(cluster: &Committed, upgrade: &intent::Upgrade) -> anyhow::Result<()> {
+    let next = Generation::for_version(upgrade.release.version);
+    let Some(acl) = cluster.topology()?.acl.filter(|acl| acl.generation != next) else { return Ok(()) };
+    if upgrade.canary.is_some() {
+        bail!(text!(
+            "nothing was changed: the two releases have different access control, and a canary would run without any. Leave out --canary",
+            "没有做任何更改：两个版本的访问控制不同，金丝雀会在没有访问控制的情况下运行。请去掉 --canary"
+        ));
+    }
+    if acl.accounts_from.is_some() {
+        cluster.survey(Wish::Accounts).await?;
+        say(text!(
+            "the accounts keep their keys and rights. They move into the stores, and their files count no longer",
+            "账号的密钥和权限不变。它们会迁入存储，原来的文件不再起作用"
+        ))?;
+    }
+    Ok(())
 }

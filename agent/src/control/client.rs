@@ -1,14 +1,15 @@
 //! The client of the control socket, used by the commands.
 
 use super::{
-    Applied, Apply, ClusterConfig, Collect, Decide, Held, Leave, Ordered, Overrule, Progress, SourceView, audit::Line,
+    Applied, Apply, ClusterConfig, Collect, Custody, Decide, Held, Leave, Ordered, Overrule, Progress, SourceView,
+    audit::Line,
 };
 use crate::notify::{Answer, Test};
 use bytes::Bytes;
 use http_body_util::{BodyExt, Full};
 use hyper::{Method, Request, StatusCode, body::Incoming};
 use hyper_util::rt::TokioIo;
-use rocketmq_agent_domain::{health::reboot::End, language::Text, vocabulary::HostName};
+use rocketmq_agent_domain::{health::reboot::End, language::Text, operations::adoption::Survey, vocabulary::HostName};
 use serde::de::DeserializeOwned;
 use std::{io, path::PathBuf};
 use tokio::net::UnixStream;
@@ -107,6 +108,10 @@ impl Client {
     /// Asks the agent of a host to take this host's document.
     pub async fn overrule(&self, host: &HostName, overrule: &Overrule) -> Result<(), ControlError> {
         self.send(Method::POST, &format!("/overrule/{host}"), serde_json::to_vec(overrule)?).await.map(drop)
+    }
+
+    pub async fn custody(&self, host: &HostName, request: &Custody) -> Result<Survey, ControlError> {
+        self.ask(Method::POST, &format!("/custody/{host}"), serde_json::to_vec(request)?).await
     }
 
     /// Lets the agent send a test message to its receivers. Returns `None` if it has another file of receivers.

@@ -13,6 +13,7 @@
 //! | `POST /order/HOST` | the same for an instance of that host; its agent decides |
 //! | `POST /leave/HOST` | [`Leave`]: that host's agent removes itself |
 //! | `POST /overrule/HOST` | [`Overrule`]: that host takes this host's document instead of its own |
+//! | `POST /custody/HOST` | [`Custody`]; a survey of that host |
 //! | `POST /notify` | [`Test`](crate::notify::Test); an [`Answer`](crate::notify::Answer) of each receiver |
 //! | `POST /support/HOST` | [`Collect`]; the support archive of that host |
 //! | `POST /shutdown` | drains this host for its shutdown; how that ended |
@@ -23,13 +24,16 @@
 pub mod audit;
 mod change;
 mod client;
+mod custody;
 mod hosts;
 mod server;
+mod shutdown;
 mod socket;
 
 pub use crate::rollout::{Progress, Wanted};
 pub use change::{changed, in_words};
 pub use client::{Client, ControlError};
+pub use custody::{Custody, Wish};
 pub use server::{Doors, serve};
 pub use socket::{SocketError, bind};
 

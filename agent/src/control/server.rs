@@ -1,13 +1,13 @@
 //! The server of the control socket.
 
 use super::{
-    Applied, Apply, ClusterConfig, Decide, Decision, Held, Leave, Ordered, Overrule, Progress, SourceView,
+    Applied, Apply, ClusterConfig, Custody, Decide, Decision, Held, Leave, Ordered, Overrule, Progress, SourceView,
     audit::{Audit, Line, Who},
     change::{changed, decided, in_words},
     hosts,
+    shutdown::shutdown,
 };
 use crate::{
-    converge::election,
     events::Events,
     host::web::Refusal,
     notify::{Answer, Notifier, Test},
@@ -27,28 +27,20 @@ use futures_util::stream;
 use hyper_util::{rt::TokioIo, service::TowerToHyperService};
 use rocketmq_agent_domain::{
     desired::Desired,
-    health::{
-        reboot::{Drain, End, HANDOVER},
-        report::HostReport,
-    },
+    health::report::HostReport,
     language::{Text, in_both},
     register::document::{Document, LONGEST},
     vocabulary::{ClusterName, HostName, InstanceName, chain},
 };
 use serde::{Deserialize, Serialize};
-use std::{
-    convert::Infallible,
-    path::PathBuf,
-    sync::Arc,
-    time::{Duration, Instant},
-};
+use std::{convert::Infallible, path::PathBuf, sync::Arc, time::Duration};
 use tokio::{
     net::UnixListener,
     sync::{mpsc, watch},
 };
 use tracing::warn;
 
-/// The pause between two looks of a drain, and after the process has run out of file descriptors.
+/// The pause after the process has run out of file descriptors.
 const PAUSE: Duration = Duration::from_millis(200);
 
 /// What the commands can reach.
@@ -87,6 +79,7 @@ pub async fn serve(listener: UnixListener, doors: Doors) {
         .route("/order/{host}", post(order_elsewhere))
         .route("/leave/{host}", post(leave))
         .route("/overrule/{host}", post(overrule))
+        .route("/custody/{host}", post(custody))
         .route("/notify", post(notify))
         .route("/support/{host}", post(support))
         .route("/shutdown", post(shutdown))
@@ -178,28 +171,6 @@ async fn audit(State(doors): State<Doors>) -> Result<Both<Vec<Line>>, Refusal> {
 
 async fn notify(State(doors): State<Doors>, Json(test): Json<Test>) -> Result<Both<Option<Vec<Answer>>>, Refusal> {
     doors.notifier.test(&test).await.map(Both).map_err(|why| Refusal(StatusCode::CONFLICT, why))
-}
-
-/// Announces this host's shutdown, and answers when it may go on.
-async fn shutdown(State(doors): State<Doors>) -> Json<End> {
-    let (began, mut drain) = (Instant::now(), Drain::default());
-    doors.shutdown.send_replace(true);
-    loop {
-        let own = doors.report.borrow().clone();
-        if let Some(own) = own
-            && let report = doors.peers.cluster(&own).await
-            && let Some(mut end) = drain.look(&report, began.elapsed())
-        {
-            let desired = Arc::clone(&doors.desired.borrow());
-            let elections = tokio::time::timeout(HANDOVER, election::before_shutdown(&desired, &report));
-            if end != End::NoSubstitute && elections.await == Ok(true) {
-                end = End::HandedOver;
-            }
-            doors.events.note(None, text!("the host shuts down: {}", "主机正在关机：{}", end.in_words()));
-            return Json(end);
-        }
-        tokio::time::sleep(PAUSE).await;
-    }
 }
 
 async fn support(
@@ -294,6 +265,19 @@ async fn overrule(
     pass_on(&doors, &host, line, &overrule).await
 }
 
+async fn custody(
+    State(doors): State<Doors>,
+    Extension(who): Extension<Who>,
+    extract::Path(host): extract::Path<HostName>,
+    Json(request): Json<Custody>,
+) -> Result<Response, Refusal> {
+    if host == doors.host {
+        return Ok(doors.custody(who, request));
+    }
+    let line = Line::asked(who, &request.author, "custody", host.to_string(), &request.message);
+    pass_on(&doors, &host, line, &request).await
+}
+
 /// Sends a request to the agent of another host. Returns its answer.
 async fn pass_on(doors: &Doors, host: &HostName, line: Line, request: &impl Serialize) -> Result<Response, Refusal> {
     let handle = doors.link_to(host)?;
@@ -316,6 +300,7 @@ impl Doors {
             Box::pin(async move {
                 match serde_json::from_slice(&order) {
                     Ok(Asked::Order(ordered)) => take(&doors, Who::on(&from), ordered).await,
+                    Ok(Asked::Custody(request)) => doors.custody(Who::on(&from), request),
                     Ok(Asked::Leave(leave)) => doors.leave(Who::on(&from), leave).into_response(),
                     Ok(Asked::Overrule(overrule)) => doors.give_way(from, overrule).await.into_response(),
                     Err(error) => Refusal(StatusCode::BAD_REQUEST, Text::of(&error)).into_response(),
@@ -360,6 +345,7 @@ impl Doors {
 enum Asked {
     Order(Ordered),
     Leave(Leave),
+    Custody(Custody),
     Overrule(Overrule),
 }
 

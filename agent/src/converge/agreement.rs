@@ -8,7 +8,7 @@
 mod branch;
 
 use crate::{
-    host::{accounts::Account, clock},
+    host::{accounts::Account, clock, hands},
     probe::{Service, Services},
     store::{
         branches,
@@ -16,6 +16,7 @@ use crate::{
         divergence::{self, Divergence},
         mark,
     },
+    supervise::was_started,
     sync::{AddressBook, PairError, RemoteLog},
 };
 use rocketmq_agent_domain::{
@@ -102,7 +103,8 @@ impl Task {
                 differ.retain(|pair, _| known.contains_key(pair));
                 differ.len() != before
             });
-            for instance in &desired.instances {
+            // Only a store that the agent has taken over has a place for what is found.
+            for instance in desired.instances.iter().filter(|it| !hands::are_off() && was_started(&it.launch)) {
                 if let Some(Service { pid, facts: ServiceFacts::Broker(facts), .. }) =
                     services.get(&instance.launch.instance)
                 {

@@ -153,13 +153,18 @@ impl Task {
 
     async fn carry_out(&mut self, facts: &Facts<'_>) {
         let (broker, mut fresh) = (self.jvm.broker(facts.instance, TIMEOUT), Config::new());
-        let mut actions = plan(facts, &self.memory, facts.config);
+        // A process that the agent did not start gets fences, and nothing else.
+        let is_foreign = self.jvm.is_reported(|it| it.foreign);
+        let due = |config: &Config| {
+            Vec::from_iter(plan(facts, &self.memory, config).into_iter().filter(|it| !is_foreign || it.is_of_fence()))
+        };
+        let mut actions = due(facts.config);
         if actions.iter().any(Action::needs_fresh_config) {
             fresh = match broker.config().await {
                 Ok(config) => config,
                 Err(error) => return debug!(instance = %self.jvm.name, "{} stays as it is: {error}", self.jvm.name),
             };
-            actions = plan(facts, &self.memory, &fresh);
+            actions = due(&fresh);
         }
         let mut failed: Vec<Action> = Vec::new();
         for action in actions {

@@ -20,8 +20,9 @@ use rocketmq_agent_domain::{
         report::InstanceReport,
         turn::Hold,
     },
+    language::Text,
     observed::process::ProcessState,
-    rocketmq::properties,
+    rocketmq::{online::PERMISSION, properties},
     rollout::Turns,
     runtime::Fencing,
     vocabulary::{Fact, InstanceName, Role, Timestamp},
@@ -162,6 +163,28 @@ fn taken_path(launch: &Launch) -> PathBuf {
 pub(super) fn taken(launch: &Launch) -> Option<FenceNote> {
     let text = files::read(&taken_path(launch)).ok()??;
     Some(serde_json::from_slice(&text).unwrap_or_default())
+}
+
+pub fn is_noted(launch: &Launch) -> bool {
+    taken_path(launch).exists()
+}
+
+/// Names the fences that would stay without the agent, and how a person lifts each.
+pub fn leftovers(desired: &Desired) -> Vec<Text> {
+    let mut all = Vec::new();
+    for instance in desired.instances.iter().filter(|it| it.broker.is_some()) {
+        let (name, address, file) = (&instance.launch.instance, instance.address, send_fence::conf(instance));
+        let refuses = conf(instance).is_some_and(|it| send_fence::says_so(&it));
+        let keys = [(is_noted(&instance.launch), PERMISSION, 6), (refuses, send_fence::KEY.name(), 0)];
+        all.extend(keys.iter().filter(|it| it.0).map(|(_, key, value)| {
+            text!(
+                "{name} stays fenced. To lift that, delete {key} from {}, and run `mqadmin updateBrokerConfig -b {address} -k {key} -v {value}`",
+                "{name} 仍被禁写。要解除，请从 {} 中删除 {key}，并运行 `mqadmin updateBrokerConfig -b {address} -k {key} -v {value}`",
+                file.display()
+            )
+        }));
+    }
+    all
 }
 
 /// Writes that note. The usual one is empty, so that it fits on a full disk.

@@ -140,14 +140,21 @@ impl Jvm {
         Broker::new(&self.client, instance.address.to_string(), timeout)
     }
 
-    async fn converge(self, fenced: watch::Sender<fences::Running>) {
-        if self.name == InstanceName::namesrv() {
+    async fn converge(mut self, fenced: watch::Sender<fences::Running>) {
+        let has_pid = |host: &Arc<HostReport>| host.instances.iter().any(|it| it.pid == Some(self.pid));
+        // Without a report the agent ends, and so do all tasks below.
+        let _ = self.inputs.report.wait_for(|report| report.iter().any(has_pid)).await;
+        let is_foreign = self.is_reported(|it| it.foreign);
+        if self.name == InstanceName::namesrv() && !is_foreign {
             return namesrvs::acting::run(self).await;
         }
         // Long tables must not hold up the connection that sets fences.
         let beside = || Self { client: Client::new(TIMEOUT), ..self.clone() };
         let (told, news) = watch::channel(lease::News::default());
         let (counted, acks) = watch::channel(Acks::default());
+        if is_foreign {
+            return broker::run(self, fenced, news, acks).await;
+        }
         tokio::join!(
             broker::run(self.clone(), fenced, news, acks),
             acks::run(beside(), counted),

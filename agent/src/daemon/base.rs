@@ -8,6 +8,7 @@ use crate::{
     host::{
         accounts::{self, Account},
         claim::{self, Claim, ClaimError},
+        hands,
     },
     reconcile::Goal,
     supervise::{Backend, Embedded, Systemd, Timing, systemd},
@@ -49,7 +50,9 @@ pub(super) fn account_problem(settings: &Settings, supervisor: &Backend) -> Opti
 /// why, and the agent tries again. A host that should run nothing has no base folder.
 pub(super) fn claim_base(goal: &Goal, account: Option<Account>) -> Result<Option<Claim>, ClaimError> {
     let name = &goal.desired.host;
-    let Some(host) = goal.cluster.topology.host(name).filter(|_| goal.cluster.placement.uses(name)) else {
+    let Some(host) =
+        goal.cluster.topology.host(name).filter(|_| goal.cluster.placement.uses(name) && !hands::are_off())
+    else {
         return Ok(None);
     };
     match claim::claim(&host.base_dir, account) {

@@ -4,6 +4,7 @@
 use crate::{
     config::{cluster::Cluster, settings::Settings},
     converge,
+    host::hands,
     http::ConfigView,
     peers::{
         Peers,
@@ -106,8 +107,8 @@ fn rollout_goal(goal: &Goal, desired: &Arc<Desired>) -> rollout::Goal {
     let hosts_of_slaves = agents.iter().filter(|(host, _)| hosts_of_slaves.contains(&host)).cloned().collect();
     rollout::Goal {
         desired: Arc::clone(desired),
-        // An upgrade is an order to restart. A conversion restarts each broker itself.
-        restart: match (goal.config.is_upgrading, &cluster.placement.conversion) {
+        // An upgrade or a handover is an order to restart. A conversion restarts each broker itself.
+        restart: match (goal.config.is_upgrading || goal.config.handover.is_some(), &cluster.placement.conversion) {
             (true, _) => Restart::Auto,
             (false, Some(_)) => Restart::Manual,
             (false, None) => cluster.topology.restart,
@@ -136,7 +137,7 @@ fn converge_goal(goal: &Goal, desired: &Arc<Desired>) -> converge::Goal {
         config_hosts,
         public_namesrvs: public_namesrvs(&goal.cluster),
         owns_namesrvs: !goal.cluster.placement.namesrvs.is_empty(),
-        waits: goal.waits.is_some(),
+        waits: goal.waits.is_some() || hands::are_off(),
     }
 }
 

@@ -230,13 +230,17 @@ fn keeps_data(earlier: &Cluster, next: &Goal) -> Result<(), StrandedData> {
         ("cluster.mode", !before.mode.reads_stores_of(after.mode) && !is_converted),
     ];
     let store = |instance: &InstanceName, role| Folders::new(&old.base_dir, before.layout, instance, role).store();
+    let mut stores = Vec::new();
     for seat in earlier.placement.brokers_on(name) {
         let folders = |topology: &Topology| {
             let settings = topology.layers.broker(name, &seat.group, seat.role());
             Folders::new(&old.base_dir, before.layout, &seat.instance(), seat.role()).with(&settings.dirs)
         };
-        let (had, has) = (folders(before), folders(after));
-        let moves = [("store_dir", had.store(), has.store()), ("commit_log_dir", had.commit_log(), has.commit_log())];
+        let ([store, log], [next_store, next_log]) = (folders(before).places(), folders(after).places());
+        let is_exact = before.layers.has_exact_stores() || after.layers.has_exact_stores();
+        let keys = if is_exact { ["host.stores", "host.commit_logs"] } else { ["store_dir", "commit_log_dir"] };
+        stores.extend(is_exact.then(|| store.clone()));
+        let moves = [(keys[0], store, next_store), (keys[1], log, next_log)];
         for (key, from, _) in moves.into_iter().filter(|(_, from, to)| from != to) {
             if state::holds_files(&from).unwrap_or(true) {
                 return Err(StrandedData::OfBroker { key, store: from });
@@ -253,9 +257,9 @@ fn keeps_data(earlier: &Cluster, next: &Goal) -> Result<(), StrandedData> {
         }
     }
     let Some((key, _)) = changes.into_iter().find(|(_, changes)| *changes) else { return Ok(()) };
-    let mut stores = earlier.placement.brokers_on(name).map(|seat| store(&seat.instance(), seat.role()));
+    stores.extend(earlier.placement.brokers_on(name).map(|seat| store(&seat.instance(), seat.role())));
     // A folder that cannot be read may hold data.
-    match stores.find(|store| state::holds_files(store).unwrap_or(true)) {
+    match stores.into_iter().find(|store| state::holds_files(store).unwrap_or(true)) {
         Some(store) => Err(StrandedData::OfBroker { key, store }),
         None => Ok(()),
     }

@@ -35,15 +35,16 @@ use crate::{
     },
     control::Leave,
     converge::{self, agreement},
-    events::{Events, Trends},
+    events::Events,
     host::{
         accounts::{self, Account},
         claim::Claim,
+        hands,
     },
     http::{self, Heartbeat},
     notify::Notifier,
     operations, probe,
-    reconcile::{Channels, Goal, Hangs, Installer, Journal, Reconciler, Updates},
+    reconcile::{Channels, Goal, Reconciler},
     rocketmq::distribution,
     rollout, scrub,
     store::{copies, elected, master_tables},
@@ -222,22 +223,8 @@ impl Daemon {
         let seen = report.subscribe();
         let channels =
             Channels { services, has_master, pids, report, rollout, fenced, agreement, operations, cuts, alive };
-        let reconciler = Reconciler {
-            supervisor,
-            installer: Installer::default(),
-            account,
-            admission,
-            channels,
-            journal: Journal::new(events.clone()),
-            since: BTreeMap::new(),
-            ends: BTreeMap::new(),
-            master_ends: Default::default(),
-            events,
-            trends: Trends::open(&settings.state_dir),
-            hangs: Hangs::default(),
-            updates: Updates::default(),
-            clients: followers.watch(&seen),
-        };
+        let (clients, parts) = (followers.watch(&seen), (supervisor, account, admission));
+        let reconciler = Reconciler::new(&settings, parts, channels, events, clients);
         Ok(Self {
             settings,
             account,
@@ -266,6 +253,7 @@ impl Daemon {
     /// again.
     async fn look(&mut self) -> anyhow::Result<bool> {
         (self.reconciler.channels.alive)();
+        let were_off = self.goal.config.hands_off.is_some();
         if self.claimed.is_none() {
             self.claimed = claim_base(&self.goal, self.account)?;
         }
@@ -293,7 +281,9 @@ impl Daemon {
             self.goal.held = synced.held().cloned();
         }
         let has_rebooted = self.reboots.apply(self.report.borrow().as_deref(), &mut self.goal.desired);
-        if operations::undrain::apply(&self.settings.state_dir, &mut self.goal.desired) || has_rebooted {
+        self.goal.config.hands_off = hands::reason().map(Line::from);
+        let is_switched = were_off != self.goal.config.hands_off.is_some();
+        if operations::undrain::apply(&self.settings.state_dir, &mut self.goal.desired) || has_rebooted || is_switched {
             self.followers.update(&self.settings, &self.goal);
         }
         if self.goal.account_problem.is_some() {
@@ -366,6 +356,7 @@ impl Daemon {
         tokio::select! {
             () = self.reconciler.wait(stepped) => false,
             () = self.watched.changed() => false,
+            () = hands::changed() => false,
             () = self.secret_watched.changed(), if self.synced.is_some() => false,
             () = synced::news(&mut self.synced) => false,
             Ok(()) = self.reboots.shutdown.changed() => false,

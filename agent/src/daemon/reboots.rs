@@ -1,6 +1,6 @@
 //! Keeps track of this host's reboots, and arms the drain that comes before each one.
 
-use crate::{config::settings::Settings, store::notes::Note, supervise::Backend};
+use crate::{config::settings::Settings, host::hands, store::notes::Note, supervise::Backend};
 use rocketmq_agent_domain::{
     desired::{Desired, Reboot},
     health::{fence::Fence, report::HostReport},
@@ -44,7 +44,7 @@ impl Reboots {
     pub async fn arm(&mut self, settings: &Settings, supervisor: &Backend, desired: &Desired) {
         let instances = Vec::from_iter(desired.instances.iter().map(|it| it.launch.instance.clone()));
         let is_due = settings.drain_at_shutdown && self.armed.as_ref() != Some(&instances) && !instances.is_empty();
-        if let (Backend::Systemd(systemd), true) = (supervisor, is_due) {
+        if let (Backend::Systemd(systemd), true) = (supervisor, is_due && !hands::are_off()) {
             match systemd.arm_drain(&instances, &settings.control_socket).await {
                 Ok(()) => self.armed = Some(instances),
                 Err(error) => warn!("a shutdown would not drain this host: {:#}", anyhow::Error::from(error)),

@@ -251,6 +251,7 @@ impl Synced {
             paused: held.and_then(|entry| entry.document().paused().cloned()),
             confirm_until: held.and_then(|entry| entry.document().trial()).map(|trial| trial.until),
             is_upgrading: held.is_some_and(|held| held.document().upgrade().is_some()),
+            handover: held.and_then(|held| held.document().handover()),
             standing: state.standing,
             remarks,
             protocol: state.protocol,

@@ -29,7 +29,7 @@ fn run(host: &Host) -> Vec<Finding> {
         let path = directory.path.display();
         match files::observe_directory(&directory.path, Whose::new(directory.owner, account)) {
             Ok(DirectoryState::Fine) => {}
-            Ok(DirectoryState::Missing) => missing += 1,
+            Ok(DirectoryState::Missing | DirectoryState::Unbound(_)) => missing += 1,
             Ok(DirectoryState::Foreign(uid)) => findings.push(Finding::warn(
                 text!("{path} can be changed by user id {uid}", "用户 id {uid} 可以改动 {path}"),
                 text!("the agent takes it over; start the agent if it is not running", "agent 会接管它；如果 agent 没有运行，请启动它"),

@@ -6,6 +6,7 @@ use crate::host::{
     owners::{Strangers, give, strangers},
     unprivileged,
 };
+use crate::store::binds;
 use anyhow::{Context, bail};
 use rocketmq_agent_domain::{desired::Instance, language::Text};
 use std::{
@@ -33,7 +34,17 @@ pub(super) static CHECK: Check = Check {
 const WRITTEN: [&str; 3] = ["store", "logs", "tmp"];
 
 fn trees(instance: &Instance) -> Vec<PathBuf> {
-    WRITTEN.iter().map(|name| instance.launch.directory.join(name)).collect()
+    let launch = &instance.launch;
+    let mut trees = Vec::from_iter(WRITTEN.map(|name| launch.directory.join(name)));
+    trees.retain(|tree| !launch.binds.contains_key(tree));
+    // The file may name any folder, so it must have RocketMQ's lock.
+    let stores = launch.store.iter().filter(|it| binds::require(launch).is_ok() && it.root.join("lock").is_file());
+    for tree in stores.flat_map(|it| [&it.root, &it.commit_log]) {
+        if !trees.iter().any(|above| tree.starts_with(above)) {
+            trees.push(tree.clone());
+        }
+    }
+    trees
 }
 
 /// Searches with the account's rights: a folder that it may not enter belongs to somebody else.

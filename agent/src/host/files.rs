@@ -5,7 +5,7 @@ mod directories;
 mod doing;
 mod lines;
 
-pub use directories::{Whose, make_directory, observe_base, observe_directory, observe_home};
+pub use directories::{Whose, closed_to, make_directory, observe_base, observe_directory, observe_home};
 pub use doing::Doing;
 pub use lines::Lines;
 

@@ -5,6 +5,7 @@ pub mod claim;
 pub mod clock;
 pub mod connections;
 pub mod files;
+pub mod hands;
 pub mod java;
 pub mod journal;
 pub mod libraries;

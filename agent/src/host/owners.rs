@@ -7,6 +7,7 @@ use super::{
     untrusted::{self, Budget, Entry},
 };
 use rustix::{
+    fd::OwnedFd,
     fs::{AtFlags, FileType, Gid, Mode, OFlags, Uid, chownat, fstat, openat},
     io::Errno,
 };
@@ -124,7 +125,58 @@ pub fn give(root: &Path, account: Account) -> io::Result<Given> {
     Ok(given)
 }
 
-fn pin(entry: &Entry<'_>) -> io::Result<Option<rustix::fd::OwnedFd>> {
+/// Checks that a tree can go from one account to the other.
+///
+/// # Errors
+/// It has a link, a special file, or an entry of a third account. Its next owner may be root, and would follow a link.
+pub fn check(root: &Path, from: Account, to: Account) -> io::Result<()> {
+    each_owned(root, [from, to], |_, _| Ok(()))
+}
+
+/// Gives such a tree to the other account. An entry that everybody could write to keeps that right only for its owner.
+///
+/// # Errors
+/// As for [`check`]. Earlier entries are changed by then.
+pub fn transfer(root: &Path, from: Account, to: Account) -> io::Result<()> {
+    each_owned(root, [from, to], |open, mode| {
+        rustix::fs::fchown(open, Some(Uid::from_raw(to.uid)), Some(Gid::from_raw(to.gid)))?;
+        if mode & 0o002 == 0 { Ok(()) } else { rustix::fs::fchmod(open, Mode::from_raw_mode(mode & 0o755)) }
+    })
+}
+
+fn each_owned(
+    root: &Path,
+    owners: [Account; 2],
+    change: impl Fn(&OwnedFd, u32) -> Result<(), Errno>,
+) -> io::Result<()> {
+    let refusal = |path: &Path| {
+        io::Error::other(text!(
+            "{} is a link or a special file, or belongs to another user",
+            "{} 是链接或特殊文件，或属于别的用户",
+            path.display()
+        ))
+    };
+    let visit = |open: &OwnedFd, path: &Path| {
+        let found = fstat(open)?;
+        let kind = FileType::from_raw_mode(found.st_mode);
+        let is_plain = kind == FileType::Directory || kind == FileType::RegularFile && found.st_nlink <= 1;
+        let is_owned = owners.iter().any(|it| it.uid == found.st_uid);
+        if is_plain && is_owned { Ok(change(open, found.st_mode)?) } else { Err(refusal(path)) }
+    };
+    // No link on the way either, whoever has made it.
+    let folder = root.iter().skip(1).try_fold(untrusted::folder(Path::new("/"))?, untrusted::folder_in)?;
+    visit(&folder, root)?;
+    untrusted::walk(&folder, Budget::new(GIVE), |entry| {
+        let (path, flags) = (root.join(&entry.path), OFlags::NOFOLLOW | OFlags::NONBLOCK | OFlags::CLOEXEC);
+        if !matches!(entry.kind(), FileType::Directory | FileType::RegularFile) {
+            return Err(refusal(&path));
+        }
+        let open = untrusted::if_there(openat(entry.folder, entry.name, flags, Mode::empty()).map_err(Into::into))?;
+        open.map_or(Ok(()), |open| visit(&open, &path))
+    })
+}
+
+fn pin(entry: &Entry<'_>) -> io::Result<Option<OwnedFd>> {
     match openat(entry.folder, entry.name, OFlags::PATH | OFlags::NOFOLLOW | OFlags::CLOEXEC, Mode::empty()) {
         Ok(pinned) => Ok(Some(pinned)),
         Err(Errno::NOENT) => Ok(None),
@@ -145,6 +197,23 @@ mod tests {
         fs,
         os::unix::fs::{MetadataExt, symlink},
     };
+
+    #[test]
+    fn no_tree_changes_its_owner_with_a_link_in_it_or_on_its_way() {
+        let home = tempfile::tempdir().unwrap();
+        let [store, other, way] = ["store", "other", "way"].map(|it| home.path().canonicalize().unwrap().join(it));
+        let own = Account { uid: rustix::process::geteuid().as_raw(), gid: rustix::process::getegid().as_raw() };
+        let third = Account { uid: own.uid + 1, ..own };
+        std::fs::create_dir(&store).and_then(|()| std::fs::write(&other, "")).unwrap();
+        std::os::unix::fs::symlink(&store, &way).unwrap();
+        assert!(transfer(&store, own, own).is_ok() && transfer(&way, own, own).is_err());
+        assert!(check(&store, third, third).is_err());
+        for link in [std::fs::hard_link, std::os::unix::fs::symlink] {
+            link(other.clone(), store.join("link")).unwrap();
+            assert!(transfer(&store, own, own).is_err());
+            std::fs::remove_file(store.join("link")).unwrap();
+        }
+    }
 
     #[test]
     fn a_store_that_takes_too_long_to_list_is_judged_by_a_part() {

@@ -45,7 +45,9 @@ pub fn with_adopted(mut desired: Cow<'_, Desired>) -> Cow<'_, Desired> {
 
 /// Returns the copies in each broker's `conf/acl`. A copy whose original is gone admits nobody.
 fn more_accounts(desired: &Desired) -> Vec<RenderedFile> {
-    let Some(acl) = desired.acl.as_ref().filter(|acl| acl.generation == Generation::One) else { return Vec::new() };
+    let Some(acl) = desired.acl.as_ref().filter(|acl| acl.generation == Generation::One || acl.migrates()) else {
+        return Vec::new();
+    };
     let mut all = Vec::new();
     for home in desired.instances.iter().filter(|it| it.broker.is_some()).map(|it| &it.launch.directory) {
         // The failure is reported where plain_acl.yml is observed.

@@ -10,7 +10,7 @@ use crate::{
     },
     rocketmq::acl::{self, KeyError, accounts::AccountsError},
     store::{mark, state::StoreError},
-    supervise::{Supervisor, SupervisorError},
+    supervise::{Supervisor, SupervisorError, systemd::mounts},
 };
 use rocketmq_agent_domain::{
     desired::{Desired, Owner, RenderedFile},
@@ -53,6 +53,7 @@ pub async fn apply(
                 info!(folder = %path.display(), "made folder {}", path.display());
             }
         }
+        Step::Bind { path, source } => mounts::bind(path, source).await?,
         Step::TakeOver { path } => {
             if let Some(directory) = desired.directories.iter().find(|directory| directory.path == *path) {
                 take_over(path, directory.mode, desired, supervisor).await?;

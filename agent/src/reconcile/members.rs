@@ -19,7 +19,7 @@ use rocketmq_agent_domain::{
     },
     desired::Instance,
     health::{
-        finding::{LEASE_ENDED, SLAVE_AHEAD},
+        finding::{LEASE_ENDED, SLAVE_AHEAD, TOPICS_DELETED},
         report::{HostReport, InstanceReport, State},
     },
     observed::Observed,
@@ -74,7 +74,8 @@ pub(super) fn tell(
         report.warnings.extend(noted.map(|(_, cause)| cause));
     }
     // A broker that takes over from this one would lack the lost tables too.
-    let lost = lost_tables::cause(&instance.launch, clock::in_words);
+    let mut lost = lost_tables::cause(&instance.launch, clock::in_words);
+    report.warnings.extend(lost.take_if(|it| TOPICS_DELETED.is(it)));
     let differs = differ.iter().filter(|((member, _), _)| member == name).map(|(_, cause)| cause.clone());
     let (not_compared, differs): (Vec<_>, Vec<_>) = differs.partition(|cause| LOGS_NOT_COMPARED.is(cause));
     report.warnings.extend(not_compared.into_iter().chain(rewind::warnings(&instance.launch)));
@@ -102,7 +103,7 @@ impl<S: Supervisor> Reconciler<S> {
             );
             self.stop_for_comparison(observed, &name, why, None).await;
         }
-        for instance in &report.instances {
+        for instance in report.instances.iter().filter(|it| !it.foreign) {
             let name = &instance.instance;
             let Some(Instance { launch, .. }) = goal.desired.instance(name).filter(|it| !it.launch.partners.is_empty())
             else {
@@ -126,6 +127,18 @@ impl<S: Supervisor> Reconciler<S> {
                     self.stop_for_comparison(observed, name, "its slave has more than it", Some(cause)).await;
                 }
                 _ => {}
+            }
+        }
+    }
+
+    /// Goes on noting how far the masters' logs reach, so that no unit starts on an older one while the hands are off.
+    pub(super) fn note_ends(&self, report: &HostReport) {
+        for it in report.instances.iter().filter(|it| it.role == Role::Master && !it.foreign) {
+            let name = &it.instance;
+            if let Some(Err(error)) =
+                it.pid.zip(it.max_offset).map(|(pid, end)| self.admission.note_end(name, pid, end))
+            {
+                warn!(instance = %name, "{name}: {error:#}");
             }
         }
     }
@@ -171,7 +184,7 @@ impl<S: Supervisor> Reconciler<S> {
 
     /// `lacks` is why the instance must not start on the other host's silence.
     async fn stop_for_comparison(&self, observed: &Observed, name: &InstanceName, why: &str, lacks: Option<&Cause>) {
-        if observed.processes.get(name).and_then(super::pid_of).is_none() {
+        if observed.processes.get(name).and_then(super::pid_of).is_none() || self.handovers.is_foreign(name) {
             return;
         }
         warn!(instance = %name, "{name}: stopped and compared with the other member before it starts again: {why}");

@@ -11,6 +11,7 @@ mod journal;
 mod members;
 mod observe;
 mod replaced;
+mod report;
 mod rest;
 mod updates;
 
@@ -24,27 +25,27 @@ pub use updates::Updates;
 
 use crate::{
     admission::Admission,
+    config::settings::Settings,
     converge::{
         agreement,
         fences::{self, HostFences},
     },
     events::{Events, Trends},
-    host::{accounts::Account, clock},
+    handover::Handovers,
+    host::{accounts::Account, hands},
     probe::{Pids, Services, clients::Clients},
-    resend,
-    store::{alone, offsets, state},
-    supervise::{Supervisor, SupervisorError},
+    supervise::Supervisor,
     sync::Cuts,
 };
 use rocketmq_agent_domain::{
-    desired::{Desired, Reboot},
+    desired::Desired,
     health::{
-        self, recovery,
-        report::{HostReport, InstanceReport, OperationReport, State},
+        self,
+        report::{HostReport, OperationReport},
     },
-    observed::{Observed, process::ProcessState},
+    observed::{DirectoryState, Observed, process::ProcessState},
     plan::{self, Blocked, Plan, Step, plan},
-    rollout::{self, Stop, Turns},
+    rollout::{Stop, Turns},
     vocabulary::{Cause, Fact, InstanceName, Timestamp},
 };
 use std::{collections::BTreeMap, sync::Arc};
@@ -101,27 +102,46 @@ pub struct Reconciler<S> {
     /// Instances that hang or have hung.
     pub hangs: Hangs,
     pub updates: Updates,
+    handovers: Handovers,
     /// How far consumers are behind.
     pub clients: watch::Receiver<Clients>,
 }
 
 impl<S: Supervisor> Reconciler<S> {
+    pub fn new(
+        settings: &Settings,
+        (supervisor, account, admission): (S, Option<Account>, Arc<Admission>),
+        channels: Channels,
+        events: Events,
+        clients: watch::Receiver<Clients>,
+    ) -> Self {
+        Self {
+            supervisor,
+            installer: Installer::default(),
+            account,
+            admission,
+            channels,
+            journal: Journal::new(events.clone()),
+            since: BTreeMap::new(),
+            ends: BTreeMap::new(),
+            master_ends: Default::default(),
+            events,
+            trends: Trends::open(&settings.state_dir),
+            hangs: Hangs::default(),
+            updates: Updates::default(),
+            handovers: Handovers::new(settings),
+            clients,
+        }
+    }
+
     /// Runs one pass. Returns whether it took steps.
     pub async fn pass(&mut self, goal: &Goal) -> bool {
-        for instance in &goal.desired.instances {
-            self.supervisor.wants(&instance.launch);
+        let processes = self.processes(goal).await;
+        let (replaced, may_write) = (replaced::replaced(goal, &processes), goal.config.hands_off.is_none());
+        if may_write {
+            self.stop_replaced(&replaced, &processes).await;
         }
-        let processes = match processes(&goal.desired, &self.supervisor, &self.channels.alive).await {
-            Ok(processes) => processes,
-            Err(error) => {
-                // The state of every process is unknown then, so nothing is done about any.
-                warn!("cannot list the processes: {:#}", anyhow::Error::from(error));
-                Processes::new()
-            }
-        };
-        let replaced = replaced::replaced(goal, &processes);
-        self.stop_replaced(&replaced, &processes).await;
-        if goal.waits.is_none() {
+        if may_write && goal.waits.is_none() {
             self.stop_superseded(goal, &processes).await;
         }
         let has_master = self.channels.has_master.borrow_and_update().clone();
@@ -130,7 +150,8 @@ impl<S: Supervisor> Reconciler<S> {
         if !replaced.is_empty() {
             desired.to_mut().instances.retain(|it| !replaced.contains_key(&it.launch.instance));
         }
-        let observed = observe(&desired, processes, has_master, &self.installer, self.account).await;
+        let mut observed = observe(&desired, processes, has_master, &self.installer, self.account).await;
+        self.excuse_foreign(&desired, &mut observed);
         let mut plan = plan(&desired, &observed);
         for cause in goal.waits.iter().chain(&goal.account_problem) {
             plan.steps.clear();
@@ -139,25 +160,94 @@ impl<S: Supervisor> Reconciler<S> {
         self.journal.log_blocked(&goal.desired.host, &plan);
         self.publish_pids(&observed);
         let (mut report, hung) = self.report(goal, &observed, &plan, &fences);
-        for (name, cause) in hung {
-            if let Err(error) = self.supervisor.end(&name, &cause).await {
-                warn!(instance = %name, "{name} hangs and cannot be ended: {:#}", anyhow::Error::from(error));
+        let mut has_stepped = false;
+        if may_write {
+            for (name, cause) in hung {
+                if let Err(error) = self.supervisor.end(&name, &cause).await {
+                    warn!(instance = %name, "{name} hangs and cannot be ended: {:#}", anyhow::Error::from(error));
+                }
             }
+            self.keep_apart(goal, &observed, &report).await;
+            has_stepped = self.hand_over(goal, &observed, &mut report).await | !plan.steps.is_empty();
+            self.limit(goal).await;
+            self.take_steps(&mut plan, &desired, &mut report).await;
+            if plan.blocked.is_empty() {
+                self.keep(&desired, &observed).await;
+            }
+        } else {
+            drop((self.channels.cuts.take(), self.channels.cuts.take_deposed()));
+            self.note_ends(&report);
         }
-        self.keep_apart(goal, &observed, &report).await;
-        self.follow_orders(goal, &observed).await;
-        self.limit(goal).await;
         for instance in report.instances.iter().filter(|instance| instance.is_ready()) {
             self.supervisor.settled(&instance.instance);
         }
-        report.instances.iter().for_each(|instance| self.note_in_sync(goal, instance));
+        report.instances.iter().filter(|it| !it.foreign).for_each(|instance| self.note_in_sync(goal, instance));
+        self.clients.borrow().tell(&mut report);
+        health::advice::name_all(&mut report);
+        health::service::date(&mut report, self.channels.report.borrow().as_deref());
+        self.journal.log(&report);
+        report.events = self.events.newest();
+        self.channels.report.send_replace(Some(Arc::new(report)));
+        has_stepped
+    }
+
+    async fn processes(&mut self, goal: &Goal) -> Processes {
+        for instance in &goal.desired.instances {
+            self.supervisor.wants(&instance.launch);
+        }
+        let mut all = processes(&goal.desired, &self.supervisor, &self.channels.alive).await.unwrap_or_else(|error| {
+            // The state of every process is unknown then, so nothing is done about any.
+            warn!("cannot list the processes: {:#}", anyhow::Error::from(error));
+            Processes::new()
+        });
+        let is_expected = goal.cluster.topology.layers.has_exact_stores();
+        for (name, seen) in &mut all {
+            if let Some(instance) = goal.desired.instance(name) {
+                self.handovers.observe(&instance.launch, goal.config.handover, is_expected, seen);
+            }
+        }
+        all
+    }
+
+    /// The store of a process that the agent did not start may have any owner.
+    fn excuse_foreign(&self, desired: &Desired, observed: &mut Observed) {
+        for launch in desired.instances.iter().map(|it| &it.launch).filter(|it| self.handovers.is_foreign(&it.instance))
+        {
+            observed.stores.remove(&launch.instance);
+            for path in launch.store.iter().flat_map(|it| [&it.root, &it.commit_log]) {
+                if let Some(Fact::Known(state @ (DirectoryState::Unusable(_) | DirectoryState::Missing))) =
+                    observed.directories.get_mut(path)
+                {
+                    *state = DirectoryState::Fine;
+                }
+            }
+        }
+    }
+
+    /// Follows the roll-out's orders, and takes the next step of a handover. Returns whether the next pass has work.
+    async fn hand_over(&mut self, goal: &Goal, observed: &Observed, report: &mut HostReport) -> bool {
+        if self.follow_orders(goal, observed).await {
+            return true;
+        }
+        let stepped = self.handovers.advance((&goal.desired, report), &self.supervisor, &self.admission).await;
+        stepped.unwrap_or_else(|error| {
+            let (step, why) = (text!("hand over", "交接"), text!("{error:#}", "{error:#}"));
+            let cause = plan::finding::STEP_FAILED.with(&[("step", &step), ("why", &why)]);
+            warn!("{}", cause.what);
+            report.blocked.push(Blocked { instance: None, cause });
+            report.ready = false;
+            false
+        })
+    }
+
+    async fn take_steps(&self, plan: &mut Plan, desired: &Desired, report: &mut HostReport) {
         let mut failed: Vec<&Step> = Vec::new();
         for step in &plan.steps {
-            if failed.iter().any(|failed| failed.is_needed_for(step, &desired)) {
+            if hands::are_off() || failed.iter().any(|failed| failed.is_needed_for(step, desired)) {
                 continue;
             }
             (self.channels.alive)();
-            let done = apply::apply(step, &desired, &self.supervisor, &self.installer, self.account).await;
+            let done = apply::apply(step, desired, &self.supervisor, &self.installer, self.account).await;
             if let Err(error) = done {
                 let why = format!("{:#}", anyhow::Error::from(error));
                 let cause = plan::finding::STEP_FAILED.with(&[("step", step), ("why", &why)]);
@@ -168,16 +258,6 @@ impl<S: Supervisor> Reconciler<S> {
                 failed.push(step);
             }
         }
-        if plan.blocked.is_empty() {
-            self.keep(&desired, &observed).await;
-        }
-        self.clients.borrow().tell(&mut report);
-        health::advice::name_all(&mut report);
-        health::service::date(&mut report, self.channels.report.borrow().as_deref());
-        self.journal.log(&report);
-        report.events = self.events.newest();
-        self.channels.report.send_replace(Some(Arc::new(report)));
-        !plan.steps.is_empty()
     }
 
     fn fences(&mut self, desired: &Desired, processes: &Processes) -> HostFences {
@@ -194,12 +274,14 @@ impl<S: Supervisor> Reconciler<S> {
     }
 
     /// Stops the instance whose turn it is, and what a person wants stopped. A later pass starts what should come back,
-    /// with what was rendered.
-    async fn follow_orders(&mut self, goal: &Goal, observed: &Observed) {
+    /// with what was rendered. Returns whether a handover has begun.
+    async fn follow_orders(&mut self, goal: &Goal, observed: &Observed) -> bool {
         let Turns { stop, start, .. } = self.channels.rollout.borrow_and_update().clone();
+        let mut has_begun = false;
         for (name, stop) in stop {
-            if let Err(error) = self.stop(goal, observed, &name, stop).await {
-                warn!(instance = %name, "{name} cannot be stopped: {:#}", anyhow::Error::from(error));
+            match self.stop(goal, observed, &name, stop).await {
+                Ok(is_handover) => has_begun |= is_handover,
+                Err(error) => warn!(instance = %name, "{name} cannot be stopped: {error:#}"),
             }
         }
         for name in start {
@@ -207,18 +289,17 @@ impl<S: Supervisor> Reconciler<S> {
                 warn!(instance = %name, "{name} cannot be started: {:#}", anyhow::Error::from(error));
             }
         }
+        has_begun
     }
 
-    async fn stop(
-        &self,
-        goal: &Goal,
-        observed: &Observed,
-        name: &InstanceName,
-        stop: Stop,
-    ) -> Result<(), SupervisorError> {
+    async fn stop(&self, goal: &Goal, observed: &Observed, name: &InstanceName, stop: Stop) -> anyhow::Result<bool> {
         let its = observed.processes.get(name).and_then(pid_of);
-        if its != stop.pid {
-            return Ok(());
+        let is_due = its.is_some() && !stop.stays && self.handovers.is_due(name);
+        if its != stop.pid || !is_due && self.handovers.is_foreign(name) {
+            return Ok(false);
+        }
+        if let Some(instance) = goal.desired.instance(name).filter(|_| is_due) {
+            return self.handovers.begin(instance).await.map(|()| true);
         }
         // Hold it first: if the agent dies meanwhile, the next one does not start it again.
         if stop.stays
@@ -226,7 +307,7 @@ impl<S: Supervisor> Reconciler<S> {
         {
             self.supervisor.hold(&instance.launch).await?;
         }
-        self.supervisor.stop(name).await
+        Ok(self.supervisor.stop(name).await.map(|()| false)?)
     }
 
     /// Limits the resources of the instances, before one of them starts.
@@ -239,7 +320,7 @@ impl<S: Supervisor> Reconciler<S> {
     /// Lets others, such as systemd, start running and waiting instances with the files rendered for them by now.
     /// Prevents that for instances that are no longer wanted.
     async fn keep(&self, desired: &Desired, observed: &Observed) {
-        for instance in &desired.instances {
+        for instance in desired.instances.iter().filter(|it| !self.handovers.is_foreign(&it.launch.instance)) {
             (self.channels.alive)();
             let name = &instance.launch.instance;
             let outcome = match observed.processes.get(name).and_then(Fact::known) {
@@ -271,98 +352,6 @@ impl<S: Supervisor> Reconciler<S> {
             *current = pids;
             differs
         });
-    }
-
-    /// Returns the report, and the instances to end because they hang.
-    fn report(
-        &mut self,
-        goal: &Goal,
-        observed: &Observed,
-        plan: &Plan,
-        fences: &HostFences,
-    ) -> (HostReport, Vec<(InstanceName, Cause)>) {
-        let mut hung = Vec::new();
-        let services = self.channels.services.borrow_and_update();
-        let turns = self.channels.rollout.borrow().clone();
-        let mut instances: Vec<_> = goal
-            .desired
-            .instances
-            .iter()
-            .map(|instance| {
-                let name = &instance.launch.instance;
-                let unknown = Fact::Unknown(text!("it has not been checked", "还没有检查过它"));
-                let process = observed.processes.get(name).unwrap_or(&unknown);
-                // The answers of an earlier process say nothing about this one.
-                let service = services.get(name).filter(|service| pid_of(process) == Some(service.pid));
-                let facts = service.map(|service| &service.facts);
-                let mut report = health::judge_instance(instance, process, facts);
-                if report.state == State::Starting
-                    && let Some(found) = state::recovery(&instance.launch, self.account)
-                {
-                    recovery::tell(found, clock::now(), &mut report);
-                }
-                let ends = self.hangs.take_in(goal.cluster.topology.hangs, instance, service, &mut report);
-                hung.extend(ends.map(|cause| (name.clone(), cause)));
-                report.warnings.extend(self.supervisor.warnings(name));
-                report.warnings.extend(offsets::warning(&instance.launch, self.account));
-                report.warnings.extend(resend::warnings(&instance.launch));
-                report.warnings.extend(alone::warning(&instance.launch));
-                fences.tell(instance, &mut report);
-                members::tell(&self.admission, &self.channels.agreement.borrow(), instance, &mut report);
-                report.restart_pending = self.updates.tell(&goal.desired, &instance.launch, &mut report)
-                    || plan.restart_pending.contains(name)
-                    || rollout::awaits_operator(&report, goal.cluster.topology.restart);
-                report.rollout = turns.turns.get(name).cloned();
-                rollout::excuse_pending_restart(&mut report);
-                let time = (clock::now(), clock::in_words);
-                health::drained::judge(goal.desired.drained.as_ref(), instance, facts, time, &mut report);
-                if goal.desired.reboot == Some(Reboot::Shutdown) {
-                    health::reboot::tell(&mut report);
-                }
-                ends::remember(&mut self.ends, name, process, &mut report);
-                let since = self.since.get(name).filter(|(state, _)| *state == report.state);
-                let since = since.map_or_else(clock::now, |(_, at)| *at);
-                self.since.insert(name.clone(), (report.state, since));
-                report.state_since = Some(since);
-                report
-            })
-            .collect();
-        drop(services);
-        self.trends.take_in(clock::now(), &mut instances);
-        (self.host_report(goal, plan, instances), hung)
-    }
-
-    fn host_report(&mut self, goal: &Goal, plan: &Plan, instances: Vec<InstanceReport>) -> HostReport {
-        let mut blocked = plan.blocked.clone();
-        let beside = goal.file_problem.iter().chain(&goal.port_problems);
-        blocked.extend(beside.map(|cause| Blocked { instance: None, cause: cause.clone() }));
-        let cluster = &goal.cluster;
-        let witness = cluster.topology.is_witness(&goal.desired.host);
-        if witness && goal.waits.is_none() {
-            let obstacle = health::witness::obstacle(&goal.config);
-            blocked.extend(obstacle.map(|cause| Blocked { instance: None, cause }));
-        }
-        HostReport {
-            host: goal.desired.host.clone(),
-            cluster: cluster.topology.name.to_string().into(),
-            mode: cluster.topology.mode,
-            rocketmq: goal.desired.version,
-            agent: env!("CARGO_PKG_VERSION").into(),
-            at: clock::now(),
-            cluster_file: cluster.file_digest().into(),
-            placement: cluster.placement_digest().into(),
-            ready: blocked.is_empty() && instances.iter().all(|instance| instance.is_ready()),
-            blocked,
-            steps: plan.steps.iter().map(|step| step.to_string().into()).collect(),
-            not_in_file: plan.not_in_file.clone(),
-            witness,
-            zone: cluster.topology.host(&goal.desired.host).and_then(|host| Some(host.zone.as_ref()?.as_str().into())),
-            certificates: goal.certificates.clone(),
-            config: goal.config.clone(),
-            instances,
-            events: Vec::new(),
-            operations: self.channels.operations.borrow_and_update().clone(),
-        }
     }
 }
 

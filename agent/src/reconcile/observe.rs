@@ -11,7 +11,7 @@ use crate::{
         acl::{self, accounts::AccountsError},
         remoting::Credential,
     },
-    store::state,
+    store::{binds, state},
     supervise::{Supervisor, SupervisorError, was_started},
 };
 use rocketmq_agent_domain::{
@@ -75,6 +75,9 @@ fn observe_directory(
     if let Some(mount) = missing.iter().find(|mount| path.starts_with(mount)) {
         let why = text!("lies on a disk that is not mounted ({})", "所在的磁盘没有挂载（{}）", mount.display());
         return Ok(DirectoryState::Unusable(why));
+    }
+    if let Some(state) = desired.instances.iter().find_map(|it| binds::observe(path, it.launch.binds.get(path)?)) {
+        return Ok(state);
     }
     if directory.is_given && !path.exists() {
         return Ok(DirectoryState::Unusable(text!(

@@ -35,7 +35,7 @@ impl<S: Supervisor> Reconciler<S> {
                 processes.get(name),
                 Some(Fact::Known(ProcessState::Running { .. } | ProcessState::Stopped { backing_off: true, .. }))
             );
-            if !runs_or_starts {
+            if !runs_or_starts || self.handovers.is_foreign(name) {
                 continue;
             }
             warn!(instance = %name, "{name}: stopped: {}", cause.what);

@@ -91,6 +91,8 @@ impl Remains {
         for entry in entries(home)? {
             let path = home.join(&entry);
             match removal::in_home(&entry) {
+                // What lies in somebody's home is never deleted.
+                _ if let Some(source) = instance.launch.binds.get(&path) => self.foreign.push(source.clone()),
                 Part::Own => self.own(path),
                 Part::Folder if !is_folder(&path) => self.foreign.push(path),
                 Part::Folder => {
@@ -212,7 +214,7 @@ impl Remains {
         for entry in entries(state)? {
             match entry.as_str() {
                 "run" => {}
-                "admission" | "fetched" | "notes" => self.trees.push(state.join(entry)),
+                "admission" | "fetched" | "handovers" | "notes" => self.trees.push(state.join(entry)),
                 "ledger" => self.ledger = Some(state.join(entry)),
                 "applied.json" | "rollout.json" | "audit.log" | "audit.log.1" | "joins.json" | "notified.json"
                 | "events.log" | "events.log.1" | "trends.json" => {

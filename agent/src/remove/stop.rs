@@ -81,6 +81,9 @@ pub async fn stop_instances(
     if settings.supervisor == SupervisorKind::Systemd || by_units {
         let backend = Systemd::open(&settings.names, &settings.state_dir, account)?;
         stop_in_waves(&backend, known, &order, &told).await?;
+        for it in known {
+            systemd::mounts::unbind(&it.launch).await?;
+        }
         return backend.remove_units(units).await;
     }
     let backend = Embedded::open(&settings.state_dir, account, Timing::default())?;

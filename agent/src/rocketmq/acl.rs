@@ -3,6 +3,7 @@
 
 pub mod accounts;
 pub mod former;
+pub mod migration;
 
 use super::remoting::{Client, Credential};
 use crate::{config::door, host::files, host::untrusted::paths};
@@ -156,6 +157,9 @@ pub fn filled(file: &RenderedFile, desired: &Desired, credential: &Credential) -
     let instance = desired.instances.iter().find(|it| file.path.starts_with(&it.launch.directory));
     match (file.text.strip_suffix(ACCOUNTS), &desired.acl, instance) {
         (Some(head), Some(acl), Some(instance)) => {
+            if acl.migrates() {
+                migration::checked(acl, &instance.launch.directory)?;
+            }
             let copies = accounts::copies(acl, &instance.launch.directory)?;
             let copy = copies.get(&file.path).map_or(accounts::NOBODY, String::as_str);
             accounts::check(&file.path, copy).map(|()| text(head) + copy)

@@ -7,6 +7,7 @@ use rocketmq_agent_domain::{
         turn::{Phase, Turn, Verb},
     },
     language::Text,
+    operations::finding::NOT_ADOPTED,
     rollout::{Record, SoleTopics, Stop, TurnOrder, Turns, finding::IN_FLIGHT},
     vocabulary::{Cause, HostName, InstanceName, Role, Timestamp, cause},
 };
@@ -166,6 +167,10 @@ impl Orders {
                 ),
             );
         };
+        let is_foreign = instance.foreign && !(instance.restart_pending && verb == ByHand::Restart);
+        if let Some(cause) = own.hands_off().or_else(|| is_foreign.then(|| NOT_ADOPTED.with(&[]))) {
+            return order.tell(Progress::Refused(cause));
+        }
         match (verb, instance.pid) {
             (ByHand::Restart, None) => {
                 let what = text!("{name} is not running", "{name} 没有运行");

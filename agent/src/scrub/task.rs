@@ -3,7 +3,7 @@
 
 use super::{Outcome, Scrubber};
 use crate::{
-    host::{accounts::Account, clock},
+    host::{accounts::Account, clock, hands},
     store::{
         commit_log::{Bounds, Cursor, given_up},
         divergence, scrub,
@@ -73,7 +73,7 @@ pub fn spawn(
             sleep(EVERY).await;
             let (desired, report) = (Arc::clone(&desired.borrow()), report.borrow().clone());
             watches.retain(|name, _| desired.instance(name).is_some());
-            for seen in report.iter().flat_map(|it| &it.instances) {
+            for seen in report.iter().flat_map(|it| &it.instances).filter(|it| !it.foreign && !hands::are_off()) {
                 let (name, instance) = (&seen.instance, desired.instance(&seen.instance));
                 let Some(instance) = instance.filter(|it| scrub::has_log(&it.launch)) else { continue };
                 let Some(mut scrubber) = Scrubber::new(instance, &desired, book.clone(), account) else { continue };

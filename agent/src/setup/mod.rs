@@ -6,7 +6,7 @@ use crate::{
     host::{
         accounts,
         files::{self, FileError},
-        java,
+        hands, java,
         machine::{self, HostError},
     },
     supervise::{SupervisorError, systemd},
@@ -129,6 +129,15 @@ pub fn refuse_java_of_this_shell(settings: &Settings, program: &Path) -> Result<
         true => Err(SetupError::JavaOfShell { program: program.to_owned() }),
         false => Ok(()),
     }
+}
+
+/// Switches the agent's hands off before its first start.
+///
+/// # Errors
+/// The switch cannot be written.
+pub fn watch_only(config: &Path) -> Result<(), SetupError> {
+    make_folder_of(config)?;
+    Ok(hands::switch(Some("it watches until `rocketmq-agent adopt`"))?)
 }
 
 /// Writes into agent.toml which host this is.

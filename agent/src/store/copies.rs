@@ -4,7 +4,7 @@
 //! The copies are outside the store. A damaged file is never copied, and a copy is restored only when a person orders
 //! it.
 
-use super::{exported, lost_tables};
+use super::{deletions::Deletions, exported, lost_tables};
 use crate::{
     host::{
         accounts::Account,
@@ -14,7 +14,7 @@ use crate::{
     },
     rocketmq::{
         acl,
-        remoting::Client,
+        remoting::{Broker, Client},
         tables::{self, LONGEST},
     },
 };
@@ -51,28 +51,38 @@ pub const FILES: [(&str, &str); 3] = [
 /// Starts to keep copies of the files of all brokers on this host, for as long as the agent runs.
 pub fn spawn(desired: watch::Receiver<Arc<Desired>>, owner: Option<Account>) {
     tokio::spawn(async move {
-        let client = Client::new(TIMEOUT);
+        let (client, mut deletions) = (Client::new(TIMEOUT), Deletions::default());
         loop {
             let goal = Arc::clone(&desired.borrow());
             acl::renew(&client, &goal);
-            for instance in &goal.instances {
+            for instance in goal.instances.iter().filter(|it| is_kept(&it.launch)) {
                 if let Err(error) = exported::export(&client, instance).await {
                     // A broker that does not run has nothing new.
                     tracing::debug!(instance = %instance.launch.instance, "its tables are not exported: {error:#}");
                 }
             }
             // Files may be long, so read them in a blocking task and not on the async runtime.
-            let done = task::spawn_blocking(move || keep_all(&goal, owner)).await;
+            let shared = Arc::clone(&goal);
+            let done = task::spawn_blocking(move || keep_all(&shared, owner)).await;
             if let Err(error) = done {
                 tracing::warn!("cannot keep copies of brokers' files: {error}");
+            }
+            for it in goal.instances.iter().filter(|it| is_kept(&it.launch)) {
+                // Without an answer, whatever is missing counts as lost.
+                let _ = deletions.look(&Broker::new(&client, it.address.to_string(), TIMEOUT), &it.launch).await;
             }
             time::sleep(LOOK).await;
         }
     });
 }
 
+/// A broker that the agent only watches has no folder of the agent.
+pub(super) fn is_kept(launch: &Launch) -> bool {
+    !crate::host::hands::are_off() || super::mark::read(launch).is_ok_and(|mark| mark.is_some())
+}
+
 fn keep_all(goal: &Desired, owner: Option<Account>) {
-    for launch in goal.instances.iter().map(|instance| &instance.launch) {
+    for launch in goal.instances.iter().map(|instance| &instance.launch).filter(|it| is_kept(it)) {
         if let Err(error) = keep(launch, owner, clock::now(), false) {
             tracing::warn!(instance = %launch.instance, "{}: {:#}", launch.instance, anyhow::Error::from(error));
         }
@@ -99,7 +109,7 @@ pub fn keep(launch: &Launch, account: Option<Account>, now: Timestamp, is_asked:
             let is_compared = is_early && written + 3 * LOOK < now;
             if *at >= written
                 || is_compared
-                || lost_tables::has_lost(launch, (name, table), copy, (&file, written))?
+                || lost_tables::has_lost(launch, (name, table), copy, (&file, written), now)?
                 || is_early
             {
                 continue;
@@ -270,6 +280,7 @@ pub(crate) fn launch_for_tests(home: &Path) -> Launch {
         stop_deadline: Duration::ZERO,
         limits: Default::default(),
         written: Vec::new(),
+        binds: Default::default(),
         fingerprint: String::new(),
     }
 }

@@ -25,6 +25,7 @@ use std::{
     fs::{self, File},
     io,
     path::{Path, PathBuf},
+    time::Duration,
 };
 
 /// The files to compare.
@@ -58,6 +59,42 @@ impl Tables {
 struct Lost {
     names: BTreeSet<String>,
     since: Timestamp,
+    /// The process that lacks them had them before, so somebody has deleted them.
+    #[serde(default)]
+    is_deletion: bool,
+}
+
+/// For so long a deletion is reported. Then the copies go on.
+const NOTICE: Duration = Duration::from_secs(3600);
+
+impl Lost {
+    fn read(note: &Path) -> Option<Self> {
+        serde_json::from_slice(&files::read(note).ok()??).ok()
+    }
+
+    fn write(&self, note: &Path) -> Result<(), FileError> {
+        let text = serde_json::to_vec(self).map_err(|error| files::failed(files::Doing::Write, note)(error.into()))?;
+        files::write_file(note, &text, 0o640, None)
+    }
+}
+
+/// Records that what is missing was deleted.
+pub(super) fn note_deletion(launch: &Launch) -> Result<(), FileError> {
+    FILES.map(|name| note(launch, name)).iter().try_for_each(|note| match Lost::read(note) {
+        Some(lost) if !lost.is_deletion => Lost { is_deletion: true, ..lost }.write(note),
+        _ => Ok(()),
+    })
+}
+
+/// Returns whether a running broker has the bulk of each table's newest copy.
+pub(super) fn is_whole(launch: &Launch, mut running: Tables) -> Result<bool, FileError> {
+    let names = |it: &Tables| -> [BTreeSet<String>; 3] {
+        let readers = it.offsets.keys().map(|it| counted(OFFSETS, it).to_owned()).collect();
+        [it.metadata.topics.keys().cloned().collect(), it.metadata.groups.keys().cloned().collect(), readers]
+    };
+    running.retain(|file, name| is_of_users(launch, file, name));
+    let before = names(&at(launch, Timestamp(u64::MAX))?);
+    Ok(before.iter().zip(names(&running)).all(|(before, now)| topics::lost(before, &now).is_none()))
 }
 
 /// Whether a file lacks so much of its newest copy that it must not replace good copies. `since` is when the file was
@@ -67,6 +104,7 @@ pub(super) fn has_lost(
     (name, table): (&str, &str),
     copy: &Path,
     (file, since): (&File, Timestamp),
+    now: Timestamp,
 ) -> Result<bool, FileError> {
     if !FILES.contains(&name) {
         return Ok(false);
@@ -80,12 +118,12 @@ pub(super) fn has_lost(
     // `copies` reports damaged files.
     let lost = read(file).ok().and_then(|now| topics::lost(&before, &now));
     let Some(names) = lost else { return forget(&note).map(|()| false) };
-    if !note.exists() {
-        let text = serde_json::to_vec(&Lost { names, since });
-        let text = text.map_err(|error| files::failed(files::Doing::Write, &note)(error.into()))?;
-        files::write_file(&note, &text, 0o640, None)?;
+    match Lost::read(&note) {
+        Some(known) if !known.is_deletion => Ok(true),
+        Some(known) if names.is_subset(&known.names) && now >= known.since + NOTICE => forget(&note).map(|()| false),
+        Some(known) if names.is_subset(&known.names) => Ok(true),
+        _ => Lost { names, since, is_deletion: false }.write(&note).map(|()| true),
     }
-    Ok(true)
 }
 
 /// Returns the part of a name that counts. People delete a whole consumer group, with its offsets in many topics, so those
@@ -118,8 +156,8 @@ fn forget(note: &Path) -> Result<(), FileError> {
 /// Returns the cause to report if a broker has lost topics or groups.
 pub fn cause(launch: &Launch, in_words: impl Fn(Timestamp) -> String) -> Option<Cause> {
     let all = notes(launch);
-    let since = earliest(&all)?;
-    topics::lost_at_once(&all.into_iter().flat_map(|lost| lost.names).collect(), &in_words(since))
+    let (since, is_deletion) = (earliest(&all)?, all.iter().all(|it| it.is_deletion));
+    topics::lost_at_once(&all.into_iter().flat_map(|lost| lost.names).collect(), &in_words(since), is_deletion)
 }
 
 /// Returns since when a broker lacks many topics, consumer groups or offsets; `None` if it lacks none.
@@ -132,8 +170,7 @@ fn earliest(notes: &[Lost]) -> Option<Timestamp> {
 }
 
 fn notes(launch: &Launch) -> Vec<Lost> {
-    let read = |name: &str| serde_json::from_slice(&files::read(&note(launch, name)).ok()??).ok();
-    FILES.into_iter().filter_map(read).collect()
+    FILES.into_iter().filter_map(|name| Lost::read(&note(launch, name))).collect()
 }
 
 /// Returns what is missing, as the newest copies have it.
@@ -226,6 +263,11 @@ mod tests {
         let told = "it lost 3 topics, consumer groups and offsets at once (1001): @a, @b, @c";
         assert_eq!(look(&["TOOLS_CONSUMER"], 1001).as_deref(), Some(told));
         assert_eq!(gone(&launch).unwrap().offsets["T@b"], [(0, 1000)].into());
+        assert!(!is_whole(&launch, Tables::default()).unwrap());
+        note_deletion(&launch).unwrap();
+        assert!(look(&[], 1002).unwrap().contains("were deleted"));
+        assert_eq!(look(&[], 5000), None);
+        assert_eq!(copies(&launch, OFFSETS).unwrap().len(), 2, "the copies go on, and the earlier one stays");
     }
 
     #[test]

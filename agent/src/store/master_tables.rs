@@ -85,7 +85,7 @@ pub fn spawn(desired: watch::Receiver<Arc<Desired>>) {
 async fn keep(client: &Client, slave: &Instance) -> anyhow::Result<()> {
     let Some(master) = slave.broker.as_ref().and_then(|broker| broker.master()) else { return Ok(()) };
     // The loop makes this folder, with the rights that RocketMQ's account needs.
-    if !slave.launch.directory.exists() {
+    if !slave.launch.directory.exists() || !super::copies::is_kept(&slave.launch) {
         return Ok(());
     }
     renew(&Broker::new(client, master.address.to_string(), TIMEOUT), &slave.launch).await

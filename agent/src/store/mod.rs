@@ -1,10 +1,12 @@
 //! Reads and writes the stores of this host's brokers, as the brokers' account.
 
 pub mod alone;
+pub mod binds;
 pub mod branches;
 mod checkpoint;
 pub mod commit_log;
 pub mod copies;
+mod deletions;
 pub mod delivered;
 pub mod disk_gate;
 pub mod divergence;

@@ -1,6 +1,8 @@
 //! The supervisor chosen for this host. It forwards every call to the embedded or the systemd supervisor.
+//! While the agent's hands are off, it forwards none that changes a process or a unit.
 
 use super::{Embedded, Gate, Start, Supervisor, SupervisorError, Systemd};
+use crate::host::hands;
 use rocketmq_agent_domain::{
     desired::launch::Launch,
     observed::process::ProcessState,
@@ -30,6 +32,7 @@ impl Backend {
     /// Stops all instances in this order and waits until they are gone. Does nothing under systemd.
     pub async fn shutdown(&self, waves: &[Vec<InstanceName>]) {
         match self {
+            _ if hands::are_off() => {}
             Backend::Embedded(embedded) => embedded.shutdown(waves).await,
             Backend::Systemd(_) => {}
         }
@@ -53,6 +56,7 @@ impl Supervisor for Backend {
 
     async fn start(&self, launch: &Launch) -> Result<Start, SupervisorError> {
         match self {
+            _ if hands::are_off() => Ok(Start::HeldBack { until: None }),
             Backend::Embedded(embedded) => embedded.start(launch).await,
             Backend::Systemd(systemd) => systemd.start(launch).await,
         }
@@ -60,6 +64,7 @@ impl Supervisor for Backend {
 
     async fn stop(&self, instance: &InstanceName) -> Result<(), SupervisorError> {
         match self {
+            _ if hands::are_off() => Ok(()),
             Backend::Embedded(embedded) => embedded.stop(instance).await,
             Backend::Systemd(systemd) => systemd.stop(instance).await,
         }
@@ -67,6 +72,7 @@ impl Supervisor for Backend {
 
     async fn hold(&self, launch: &Launch) -> Result<(), SupervisorError> {
         match self {
+            _ if hands::are_off() => Ok(()),
             Backend::Embedded(embedded) => embedded.hold(launch).await,
             Backend::Systemd(systemd) => systemd.hold(launch).await,
         }
@@ -81,6 +87,7 @@ impl Supervisor for Backend {
 
     async fn end(&self, instance: &InstanceName, cause: &Cause) -> Result<(), SupervisorError> {
         match self {
+            _ if hands::are_off() => Ok(()),
             Backend::Embedded(embedded) => embedded.end(instance, cause).await,
             Backend::Systemd(systemd) => systemd.end(instance, cause).await,
         }
@@ -88,6 +95,7 @@ impl Supervisor for Backend {
 
     async fn keep(&self, launch: &Launch) -> Result<(), SupervisorError> {
         match self {
+            _ if hands::are_off() => Ok(()),
             Backend::Embedded(embedded) => embedded.keep(launch).await,
             Backend::Systemd(systemd) => systemd.keep(launch).await,
         }
@@ -95,6 +103,7 @@ impl Supervisor for Backend {
 
     async fn update_start(&self, launch: &Launch) -> Result<(), SupervisorError> {
         match self {
+            _ if hands::are_off() => Ok(()),
             Backend::Embedded(embedded) => embedded.update_start(launch).await,
             Backend::Systemd(systemd) => systemd.update_start(launch).await,
         }
@@ -109,6 +118,7 @@ impl Supervisor for Backend {
 
     async fn limit(&self, limits: &Limits) -> Result<(), SupervisorError> {
         match self {
+            _ if hands::are_off() => Ok(()),
             Backend::Embedded(_) => {
                 if *limits != Limits::default() {
                     UNLIMITED.call_once(|| {
@@ -125,8 +135,16 @@ impl Supervisor for Backend {
 
     async fn retire(&self, instance: &InstanceName) -> Result<(), SupervisorError> {
         match self {
+            _ if hands::are_off() => Ok(()),
             Backend::Embedded(embedded) => embedded.retire(instance).await,
             Backend::Systemd(systemd) => systemd.retire(instance).await,
+        }
+    }
+
+    async fn forget(&self, instance: &InstanceName) -> Result<(), SupervisorError> {
+        match self {
+            Backend::Systemd(systemd) if !hands::are_off() => systemd.forget(instance).await,
+            _ => Ok(()),
         }
     }
 

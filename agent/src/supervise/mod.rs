@@ -190,6 +190,12 @@ pub trait Supervisor {
         async { Ok(()) }
     }
 
+    /// Deletes the unit and the record of a stopped instance, which somebody else runs from now on.
+    fn forget(&self, instance: &InstanceName) -> impl Future<Output = Result<(), SupervisorError>> + Send {
+        let _ = instance;
+        async { Ok(()) }
+    }
+
     /// Returns warnings about how the instance runs, from its last observation.
     fn warnings(&self, instance: &InstanceName) -> Vec<Cause> {
         let _ = instance;
@@ -208,6 +214,14 @@ pub trait Supervisor {
         instance: &InstanceName,
         count: usize,
     ) -> impl Future<Output = Result<Vec<String>, SupervisorError>> + Send;
+}
+
+/// Asks a process that the agent did not start to stop cleanly.
+///
+/// # Errors
+/// The signal is not permitted.
+pub fn terminate(process: process::Identity) -> io::Result<()> {
+    handle::Handle::open(process).signal(rustix::process::Signal::TERM).map(drop)
 }
 
 /// Returns a number from 0 to 1, random enough to spread restarts.

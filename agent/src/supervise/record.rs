@@ -181,7 +181,7 @@ pub(super) fn open(folder: &Path) -> Result<fs::File, SupervisorError> {
     }
 }
 
-fn path(folder: &Path, instance: &InstanceName) -> PathBuf {
+pub(super) fn path(folder: &Path, instance: &InstanceName) -> PathBuf {
     folder.join(format!("{instance}.json"))
 }
 

@@ -60,6 +60,12 @@ impl Sockets {
         Ok(Self(sockets))
     }
 
+    /// Reads those of a process's network namespace. One that has ended has none.
+    pub fn of(pid: u32) -> Self {
+        let table = |name| parse(&fs::read_to_string(format!("/proc/{pid}/net/{name}")).unwrap_or_default());
+        Self(["tcp", "tcp6"].map(table).concat())
+    }
+
     /// Returns the inodes of the sockets that listen on this port, on any address.
     pub fn listening(&self, port: u16) -> Vec<u64> {
         self.inodes(port, |socket| socket.state == LISTEN)

@@ -20,13 +20,13 @@ pub use queues::{QueueComparison, dispatched};
 pub use remote::{PairError, RemoteLog};
 
 use crate::{
-    host::{accounts::Account, clock, web::Refusal},
+    host::{accounts::Account, clock, hands, web::Refusal},
     rocketmq::{
         acl,
         remoting::{Broker, Client, RuntimeInfo},
     },
     store::{
-        branches,
+        binds, branches,
         commit_log::{LocalLog, Log, LogError, PIECE, Source},
         delivered::Delivered,
         mark, rewind, scrub,
@@ -147,6 +147,7 @@ impl Logs {
             store.is_some_and(|store| store.broker.as_str() == group) && it.launch.partners.contains(from)
         };
         let found = desired.instances.iter().find(is_it).cloned();
+        found.iter().try_for_each(|it| binds::require(&it.launch)).map_err(failed)?;
         found.ok_or_else(|| {
             Refusal(
                 StatusCode::CONFLICT,
@@ -281,6 +282,7 @@ impl Logs {
 
     fn member_as(&self, role: Role, group: &str, from: &HostName) -> Result<Instance, Refusal> {
         let member = self.member(group, from)?;
+        hands::may_write().map_err(failed)?;
         let is = member.launch.role;
         let why = || text!("this host's member of {group} is its {is}", "这台主机上 {group} 的成员是它的 {is}");
         if is == role { Ok(member) } else { Err(Refusal(StatusCode::CONFLICT, why())) }

@@ -21,7 +21,7 @@ const BY_HAND: [(&str, &str, &str); 3] = [
 ];
 
 /// Returns the group of a host's master or slave.
-fn group(vm: &Vm, role: &str) -> &'static str {
+pub fn group(vm: &Vm, role: &str) -> &'static str {
     if (vm.name == "vm1") == (role == "master") { "broker-a" } else { "broker-b" }
 }
 
@@ -29,7 +29,7 @@ fn release(lab: &Lab) -> String {
     RELEASE.replace("5.5.0", lab.version)
 }
 
-fn unpack(lab: &Lab, vm: &Vm) {
+pub fn unpack(lab: &Lab, vm: &Vm) {
     vm.copy_in(&zip(lab.version), &release(lab));
     vm::run("unzip", &["-q", vm.path(&release(lab)).to_str().unwrap(), "-d", vm.path("opt").to_str().unwrap()]);
 }
@@ -72,7 +72,7 @@ fn start_by_hand(lab: &Lab, vm: &Vm) {
 }
 
 /// Sends messages as soon as so many brokers have registered. Returns their bodies.
-fn first_messages(lab: &Lab, brokers: usize) -> Vec<String> {
+pub fn first_messages(lab: &Lab, brokers: usize) -> Vec<String> {
     until(LONG, "all brokers have registered", || {
         lab.wait(NameServer::new(&lab.client, "10.77.0.1:9876", LONG).cluster_info())
             .is_ok_and(|it| it.groups.values().map(|it| it.addresses.len()).sum::<usize>() == brokers)
@@ -105,7 +105,7 @@ fn hand_over(lab: &Lab, vm: &Vm, role: &str, [kill, fix, start, status]: &[Strin
 }
 
 pub fn an_adoption_can_be_followed(lab: &mut Lab) {
-    let mut page = Page::read("docs/start/adopt.md");
+    let mut page = Page::read("docs/start/adopt-by-hand.md");
     install(lab);
     let (vm1, vm2) = (&lab.vms[0], &lab.vms[1]);
     lab.vms.iter().for_each(|vm| start_by_hand(lab, vm));
@@ -182,7 +182,7 @@ fn start_with_controllers(lab: &Lab) {
 }
 
 pub fn a_cluster_with_controllers_is_adopted(lab: &mut Lab) {
-    let mut page = Page::read("docs/start/adopt.md");
+    let mut page = Page::read("docs/start/adopt-by-hand.md");
     install(lab);
     ["vm2", "vm3"].iter().for_each(|host| lab.lacks_namesrv(host));
     start_with_controllers(lab);

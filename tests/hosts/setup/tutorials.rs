@@ -34,7 +34,7 @@ pub fn suites() -> Vec<Suite<Lab>> {
             claims: claims![Lab: adoption::a_cluster_with_controllers_is_adopted],
         },
         Suite {
-            name: "adopt",
+            name: "adopt-by-hand",
             lab: || Lab::new("bookworm", "4.9.4", "2m-2s-sync", &["vm1", "vm2"]),
             claims: claims![Lab:
                 adoption::an_adoption_can_be_followed,
@@ -75,7 +75,7 @@ impl Page {
     }
 
     /// Types the `join` command that `init` printed for a host. The page shows it without its token.
-    fn join(shown: &str, printed: &str, vm: &Vm) {
+    pub fn join(shown: &str, printed: &str, vm: &Vm) {
         let mut lines = printed.lines().skip_while(|line| !line.contains(&format!("run this on {}", vm.name)));
         let line =
             format!("sudo {}", lines.nth(1).unwrap_or_else(|| panic!("{printed}")).trim().trim_start_matches("sudo "));

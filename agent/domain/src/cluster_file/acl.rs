@@ -13,6 +13,8 @@ pub struct AclFile {
     pub key_file: Option<At<String>>,
     /// The path of the operator's own files of ACL 1.0.
     pub accounts_from: Option<At<String>>,
+    /// The same, while they are carried to ACL 2.0.
+    pub carry_from: Option<At<String>>,
 }
 
 pub(super) fn read(section: &Section<'_, '_>) -> AclFile {
@@ -27,5 +29,6 @@ pub(super) fn read(section: &Section<'_, '_>) -> AclFile {
         access_key: section.parsed("access_key", "bad-access-key"),
         key_file: section.text("key_file"),
         accounts_from: section.text("accounts_from"),
+        carry_from: section.text("carry_from"),
     }
 }

@@ -116,6 +116,17 @@ pub(super) fn without_own_keys(text: &str, keys: &[&str]) -> Option<String> {
     (removed > 0).then(|| file.to_string())
 }
 
+/// Removes a key of `[acl]`, or gives it another name. `None` if the file does not have it.
+pub fn with_acl_key_as(text: &str, key: &str, name: Option<&str>) -> Option<String> {
+    let mut file: DocumentMut = text.parse().ok()?;
+    let acl = file.get_mut("acl")?.as_table_like_mut()?;
+    let path = acl.remove(key)?;
+    if let Some(name) = name {
+        acl.insert(name, path);
+    }
+    Some(file.to_string())
+}
+
 fn set_groups(file: &mut DocumentMut, count: usize) -> Option<()> {
     let cluster = file.get_mut("cluster")?.as_table_like_mut()?;
     let count = value(i64::try_from(count).ok()?);

@@ -20,7 +20,7 @@ mod topics;
 pub use acl::AclFile;
 pub use address::{NAMESRV_PORT, addresses};
 pub use concealed::{Concealed, concealed};
-pub use edit::{with_groups, with_host, with_topics_from, without_group, without_host};
+pub use edit::{with_acl_key_as, with_groups, with_host, with_topics_from, without_group, without_host};
 pub use parse::{MOST_HOSTS, parse};
 pub use reader::{At, Properties, Section, quoted};
 pub use rename::renamed;
@@ -267,6 +267,9 @@ pub struct HostFile {
     pub java_home: Option<At<String>>,
     /// The folder for its instances.
     pub base_dir: Option<At<String>>,
+    /// The exact folders of its brokers, by their groups.
+    pub stores: Properties,
+    pub commit_logs: Properties,
     /// The HTTP port of its agent.
     pub agent_port: Option<At<u16>>,
     /// Overrides of the limits for its instances.

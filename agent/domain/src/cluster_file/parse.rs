@@ -245,6 +245,8 @@ fn read_host(section: &Section<'_, '_>, known: &Addresses) -> HostFile {
         memory: section.size("memory"),
         java_home: section.location("java_home"),
         base_dir: section.location("base_dir"),
+        stores: section.properties("stores"),
+        commit_logs: section.properties("commit_logs"),
         agent_port: section.port("agent_port"),
         limits: read_limits(section),
         sync_port: section.port("sync_port"),

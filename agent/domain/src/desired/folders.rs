@@ -4,7 +4,10 @@ use crate::{
     topology::{Dirs, Jar, Layout},
     vocabulary::{InstanceName, Role, Version},
 };
-use std::path::{Path, PathBuf};
+use std::{
+    collections::BTreeMap,
+    path::{Path, PathBuf},
+};
 
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Folders {
@@ -46,14 +49,43 @@ impl Folders {
         self.home.join("conf")
     }
 
+    /// Returns where the store and the commit log lie on the disk.
+    pub fn places(&self) -> [PathBuf; 2] {
+        let Dirs { store, commit_log, exact_store, exact_commit_log, .. } = &self.dirs;
+        let store = exact_store.clone().or_else(|| self.elsewhere(store)).unwrap_or_else(|| self.home.join("store"));
+        let log = || self.elsewhere(commit_log).unwrap_or_else(|| store.clone()).join("commitlog");
+        [store.clone(), exact_commit_log.clone().unwrap_or_else(log)]
+    }
+
+    /// Returns the commit log, if the file names it and it lies outside the store.
+    fn separate_log(&self) -> Option<&PathBuf> {
+        self.dirs.exact_commit_log.as_ref().filter(|log| !log.starts_with(&self.places()[0]))
+    }
+
+    /// Returns the folders in people's homes, by their mount points. RocketMQ's account may not enter a home.
+    pub fn binds(&self) -> BTreeMap<PathBuf, PathBuf> {
+        let is_private =
+            |it: &&PathBuf| (it.starts_with("/root") || it.starts_with("/home")) && !it.starts_with(&self.home);
+        let named = [("store", self.dirs.exact_store.as_ref()), ("commitlog", self.separate_log())];
+        named.iter().filter_map(|(name, it)| Some((self.home.join(name), it.filter(is_private)?.clone()))).collect()
+    }
+
+    /// Returns the path by which the instance reaches a place.
+    fn way_to(&self, place: &Path) -> PathBuf {
+        let mut binds = self.binds().into_iter().rev();
+        let way =
+            binds.find_map(|(point, source)| Some(point.iter().chain(place.strip_prefix(source).ok()?).collect()));
+        way.unwrap_or_else(|| place.to_owned())
+    }
+
     /// storePathRootDir.
     pub fn store(&self) -> PathBuf {
-        self.elsewhere(&self.dirs.store).unwrap_or_else(|| self.home.join("store"))
+        self.way_to(&self.places()[0])
     }
 
     /// storePathCommitLog.
     pub fn commit_log(&self) -> PathBuf {
-        self.elsewhere(&self.dirs.commit_log).unwrap_or_else(|| self.store()).join("commitlog")
+        self.way_to(&self.places()[1])
     }
 
     /// `user.home`, below which RocketMQ writes its logs.
@@ -85,6 +117,7 @@ impl Folders {
             written.push(self.store());
         }
         written.extend(self.elsewhere(&self.dirs.commit_log));
+        written.extend(self.separate_log().map(|log| self.way_to(log)));
         if role == Role::Namesrv {
             written.push(self.namesrv());
         }

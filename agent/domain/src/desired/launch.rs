@@ -121,12 +121,22 @@ pub struct Launch {
     /// The folders that it writes to; empty in a launch that an older agent release recorded.
     #[serde(default)]
     pub written: Vec<PathBuf>,
+    /// The mount points among these, each with the folder that is mounted there.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    pub binds: BTreeMap<PathBuf, PathBuf>,
     /// Digest of the command line and every rendered file, without the keys that a broker takes online. A launch with
     /// the same fingerprint needs no restart.
     pub fingerprint: String,
 }
 
 impl Launch {
+    /// Returns the trees with a broker's data, where they lie on the disk: its store, and a commit log outside that.
+    pub fn data(&self) -> Vec<&PathBuf> {
+        let Some(StoreIdentity { root, commit_log, .. }) = &self.store else { return Vec::new() };
+        let trees = [root].into_iter().chain(Some(commit_log).filter(|log| !log.starts_with(root)));
+        trees.map(|tree| self.binds.get(tree).unwrap_or(tree)).collect()
+    }
+
     /// Returns whether it is a member of DLedger.
     pub fn is_voter(&self) -> bool {
         self.store.as_ref().is_some_and(|it| matches!(it.format, StoreFormat::Dledger { .. }))

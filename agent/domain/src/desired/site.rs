@@ -14,7 +14,11 @@ use super::{
 };
 use crate::{
     placement::Placement,
-    rocketmq::{acl::PLAIN_ACL, online::live_key, tls},
+    rocketmq::{
+        acl::{Acl, PLAIN_ACL, migration},
+        online::live_key,
+        tls,
+    },
     topology::{Host, Jar, JvmSettings, Topology},
     vocabulary::{InstanceName, Limits, Role, Version, hex},
 };
@@ -125,6 +129,8 @@ impl<'t> Site<'t> {
         text.extend(
             part.broker.as_ref().map(|broker| broker.added_lines(version, tls::enforces(&settings.java_options))),
         );
+        let migrates = part.broker.is_some() && self.topology.acl.as_ref().is_some_and(Acl::migrates);
+        text.extend(migrates.then_some(migration::LINE));
         let logback = logback::logback(version, part.role);
         let logback = logback.map(|(file, text)| RenderedFile::new(folders.conf().join(file), text));
         [RenderedFile::new(folders.conf().join(names(part.role).0), text)].into_iter().chain(logback).collect()
@@ -186,6 +192,7 @@ impl<'t> Site<'t> {
             stop_deadline: if is_broker { BROKER_STOP } else { NAMESRV_STOP },
             limits: Limits::default(),
             written: Vec::new(),
+            binds: folders.binds(),
             fingerprint,
         }
     }

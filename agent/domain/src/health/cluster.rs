@@ -10,6 +10,7 @@ use super::{
 };
 use crate::{
     language::Text,
+    plan::finding::HANDS_OFF,
     rocketmq::releases,
     topology::Mode,
     vocabulary::{Cause, HostName, Line, Version},
@@ -72,7 +73,19 @@ pub struct ClusterReport {
     pub sightings: Sightings,
 }
 
+impl HostReport {
+    pub fn hands_off(&self) -> Option<Cause> {
+        let why = self.config.hands_off.as_ref()?;
+        Some(HANDS_OFF.with_known(&[("host", Some(&self.host)), ("why", (!why.is_empty()).then_some(why as _))]))
+    }
+}
+
 impl ClusterReport {
+    /// Names the first agent that answers and has its hands off.
+    pub fn hands_off(&self) -> Option<Cause> {
+        self.hosts.iter().find_map(|view| self.of_host(&view.host)?.hands_off())
+    }
+
     /// Returns the causes behind `problems`, as far as this agent would report the same.
     pub(crate) fn found(&self) -> Vec<Cause> {
         let own = self.hosts.iter().find(|view| view.host == self.seen_from).and_then(|view| view.report.as_ref());

@@ -45,6 +45,7 @@ pub enum End {
     HandedOver,
     NoSubstitute,
     TimeLimit,
+    HandsOff,
 }
 
 impl End {
@@ -60,6 +61,7 @@ impl End {
                     "没有其他主节点能接手客户端 [no-substitute]"
                 )
             }
+            Self::HandsOff => text!("the agent's hands are off [hands-off]", "agent 已放手 [hands-off]"),
             Self::TimeLimit => text!("the drain has reached its limit [time-limit]", "排空已达到时限 [time-limit]"),
         }
     }
@@ -134,6 +136,9 @@ pub fn obstacle(report: &ClusterReport) -> Option<Text> {
         let why = report.problems.iter().map(|it| Text::from(it.clone())).chain(reasons).next().unwrap_or_default();
         return Some(text!("the cluster is not ready: {why}", "集群未就绪：{why}"));
     };
+    if let Some(cause) = report.hands_off() {
+        return Some(in_words(&cause));
+    }
     let moves = |it: &InstanceReport| it.rollout.as_ref().is_some_and(|turn| turn.phase != Phase::Waits);
     if let Some((host, it)) = report.instances().find(|(_, it)| moves(it)) {
         return Some(text!("{} on {host} is in a roll-out", "{host} 上的 {} 正在滚动重启", it.instance));

@@ -8,7 +8,10 @@ use crate::{
     messages::Finding,
     observed::ended::finding::HELD_BY_HAND,
     plan::Blocked,
-    register::{document::Change, protocol::Protocol},
+    register::{
+        document::{Change, intent::Course},
+        protocol::Protocol,
+    },
     topology::Mode,
     vocabulary::{Boot, Cause, HostName, InstanceName, Line, Role, Timestamp, Version},
 };
@@ -63,6 +66,9 @@ pub struct InstanceReport {
     /// Whether it answers the remoting protocol.
     pub answers: bool,
     pub pid: Option<u32>,
+    /// Somebody else starts its process, and the agent only watches it.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub foreign: bool,
     pub started_at: Option<Timestamp>,
     /// `brokerVersionDesc`.
     pub version: Option<Line>,
@@ -143,6 +149,7 @@ impl InstanceReport {
             state_since: None,
             answers: false,
             pid: None,
+            foreign: false,
             started_at: None,
             version: None,
             reasons: Vec::new(),
@@ -205,6 +212,11 @@ pub struct ConfigReport {
     pub hash: Option<Line>,
     /// Who paused the roll-out, when and why; `None` if it is not paused.
     pub paused: Option<Change>,
+    /// Who has switched the agent's hands off, and why.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub hands_off: Option<Line>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub handover: Option<Course>,
     /// The deadline for confirming the document; `None` if it needs no confirmation.
     pub confirm_until: Option<Timestamp>,
     /// An upgrade runs, which confirms or reverts its own trials.
@@ -288,7 +300,7 @@ pub struct HostReport {
     pub ready: bool,
     /// What keeps the agent from its work.
     pub blocked: Vec<Blocked>,
-    /// The steps of the agent's last pass, in words.
+    /// The steps of the agent's last pass, in words. With its hands off, those that it would take.
     pub steps: Vec<Line>,
     /// Instances that run but are not in the cluster file.
     pub not_in_file: Vec<InstanceName>,

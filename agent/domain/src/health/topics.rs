@@ -28,8 +28,8 @@ pub fn lost(before: &BTreeSet<String>, now: &BTreeSet<String>) -> Option<BTreeSe
 }
 
 /// Returns the finding for a broker that lost topics or consumer groups at that time.
-pub fn lost_at_once(gone: &BTreeSet<String>, since: &dyn Display) -> Option<Cause> {
-    said(&finding::TOPICS_LOST, ("topics", gone), Some(since))
+pub fn lost_at_once(gone: &BTreeSet<String>, since: &dyn Display, is_deletion: bool) -> Option<Cause> {
+    said(if is_deletion { &finding::TOPICS_DELETED } else { &finding::TOPICS_LOST }, ("topics", gone), Some(since))
 }
 
 /// The most topics that one message names.

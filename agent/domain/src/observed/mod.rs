@@ -22,6 +22,8 @@ pub enum DirectoryState {
     /// It exists, and RocketMQ can write to it.
     Fine,
     Missing,
+    /// This folder must be mounted there first.
+    Unbound(PathBuf),
     /// Root should own the folder and the agent's files in it, but this user id owns some of it.
     Foreign(u32),
     /// It, or the folder that should contain it, is on a read-only file system.

@@ -1,7 +1,7 @@
 //! Chooses the next step of an operation by its kind.
 
 use super::{
-    conversion, drain, finding, moves, phases, precedence, resync, retirement,
+    adoption, conversion, drain, finding, moves, phases, precedence, resync, retirement,
     running::Running,
     step::{Amendment, Facts, Memory, PATIENCE, Pause, Progress, Step, given_up},
     upgrade,
@@ -11,6 +11,9 @@ use crate::register::document::intent::{Aim, Intent, Outcome};
 /// Returns the next step of an operation.
 pub fn step(operation: &Running, facts: &Facts<'_>, memory: &mut Memory) -> Step {
     memory.enter(facts.document.generation(), drain::FENCED);
+    if let Some(cause) = facts.report.hands_off().filter(|_| matches!(operation, Running::Intent(_))) {
+        return Step::Wait(cause, Vec::new());
+    }
     let progress = match operation {
         Running::Intent(intent) => of_intent(intent, facts, memory),
         Running::Drain(host) | Running::Undrain(host) => drain::step(host, facts, memory),
@@ -51,6 +54,7 @@ fn of_intent(intent: &Intent, facts: &Facts<'_>, memory: &mut Memory) -> Progres
             return retirement::step(group, *leave_unread, *is_read, facts, memory);
         }
         Aim::Resync(it) => return resync::step(it, facts),
+        Aim::Adopt | Aim::GiveBack => return adoption::step(*aim == Aim::Adopt, facts),
         Aim::Convert(mode) => return conversion::step(*mode, facts, memory),
         Aim::Upgrade(it) => return upgrade::step(it, facts, memory),
     };

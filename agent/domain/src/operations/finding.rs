@@ -101,4 +101,19 @@ findings! {
     DRAINED: "host-can-go",
         "{host} can be switched off", "`rocketmq-agent host undrain {host}` ends the drain"
         => "{host} 可以关闭了", "`rocketmq-agent host undrain {host}` 结束维护";
+    NOT_ADOPTED: "not-adopted",
+        "not started by the agent",
+        "`rocketmq-agent adopt` takes the cluster over"
+        => "不是由 agent 启动的",
+        "`rocketmq-agent adopt` 会接管集群";
+    AWAITS_OPERATOR: "not-adopted",
+        "it is yours to run, and does not listen",
+        "unless it is starting, run `{command}` as root"
+        => "它由你运行，目前没有监听",
+        "如果它不是正在启动，请以 root 运行 `{command}`";
+    HANDOVER_FAILED: "handover-failed",
+        "it was not adopted, and its files have their old owner: {why}",
+        "‹run `{command}` as root; then ›remove the cause, and run `rocketmq-agent adopt` again"
+        => "它没有被接管，它的文件属于原来的属主：{why}",
+        "‹以 root 运行 `{command}`；然后›排除原因，再运行 `rocketmq-agent adopt`";
 }

@@ -3,6 +3,7 @@
 //! What a person asks for is in the committed document ([`running`]). Every agent calls [`course::step`] with that document and
 //! the hosts' reports, and does its own part of the answer. No step is recorded that the state can tell.
 
+pub mod adoption;
 pub mod balance;
 pub mod conversion;
 pub mod course;

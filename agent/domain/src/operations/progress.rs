@@ -45,6 +45,13 @@ pub fn milestones(intent: &Intent, document: &Document, report: &ClusterReport) 
             let groups = placement.group_names().into_iter().filter(has_it);
             lines.extend(groups.map(|group| text!("{group} runs in mode {mode}", "{group} 以 {mode} 模式运行")));
         }
+        Aim::Adopt | Aim::GiveBack => {
+            let done = report.instances().filter(|(_, it)| it.foreign == (*aim == Aim::GiveBack) && it.is_ready());
+            lines.extend(done.map(|(host, it)| match it.foreign {
+                true => text!("{} on {host} runs without the agent", "{host} 上的 {} 不再由 agent 运行", it.instance),
+                false => text!("{} on {host} runs under the agent", "{host} 上的 {} 由 agent 运行", it.instance),
+            }));
+        }
         _ => {}
     }
     lines

@@ -6,7 +6,10 @@ use super::{
     step::{Edit, Facts, Memory, Pause, Progress, Question, given_up, in_turn, not_ready},
 };
 use crate::{
-    cluster_file::release::{NoRelease, with_release, with_release_of_group, with_release_of_namesrvs},
+    cluster_file::{
+        release::{NoRelease, with_release, with_release_of_group, with_release_of_namesrvs},
+        with_acl_key_as,
+    },
     health::{cluster::ClusterReport, report::InstanceReport, turn::Verb, verdict::Verdict},
     language::Text,
     placement::Placement,
@@ -15,6 +18,7 @@ use crate::{
         Document,
         intent::{Aim, Upgrade},
     },
+    rocketmq::acl::TWO_SINCE,
     rollout,
     vocabulary::{BrokerName, Cause, Role},
 };
@@ -26,6 +30,7 @@ const BLIP: Duration = Duration::from_secs(60);
 const EACH: Duration = Duration::from_secs(600);
 /// An instance that ended this often does not run with a change.
 const FAILURES: u32 = 3;
+const CARRY: &str = "carry_from";
 
 /// A cluster file that gives more instances the new release.
 #[derive(Debug)]
@@ -68,7 +73,9 @@ impl Scope {
 /// The release in the file cannot be changed.
 pub fn stages(upgrade: &Upgrade, placement: &Placement) -> Result<Vec<Stage>, NoRelease> {
     let (release, mut text, mut stages) = (&upgrade.release, upgrade.before.clone(), Vec::new());
-    let last = Stage { text: with_release(&text, release)?, scope: Scope::All };
+    let last = with_release(&text, release)?;
+    let carrying = with_acl_key_as(&last, "accounts_from", Some(CARRY)).filter(|_| release.version >= TWO_SINCE);
+    let last = Stage { text: carrying.unwrap_or(last), scope: Scope::All };
     if let Some(group) = upgrade.canary.as_ref().filter(|_| last.text != text) {
         if !placement.namesrvs.is_empty() || !placement.controllers.is_empty() {
             text = with_release_of_namesrvs(&text, release).ok_or(NoRelease::NotNamed)?;
@@ -170,9 +177,12 @@ pub(super) fn step(upgrade: &Upgrade, facts: &Facts<'_>, memory: &mut Memory) ->
         }
         return Err(Pause::commit(Edit::File(upgrade.before.clone(), None), &upgrade.going_back(&why.to_string())));
     }
+    // With the key, a restart would bring back the accounts that somebody has deleted since.
+    let carried = with_acl_key_as(document.text(), CARRY, None);
     match (stages.get(at + 1), document.trial()) {
-        (None, _) => Ok(Edit::Confirm),
-        (Some(_), Some(_)) => Err(Pause::commit(Edit::Confirm, &aim)),
+        (None, None) if let Some(text) = carried => Ok(Edit::File(text, None)),
+        (None, trial) if trial.is_none() || carried.is_none() => Ok(Edit::Confirm),
+        (None, _) | (Some(_), Some(_)) => Err(Pause::commit(Edit::Confirm, &aim)),
         (Some(next), None) => {
             Err(Pause::commit(Edit::File(next.text.clone(), Some(trial(upgrade, document.placement()))), &aim))
         }

@@ -2,7 +2,7 @@
 
 use crate::{
     health::{
-        finding::{TOPICS_LOST, TOPICS_NOT_COPIED},
+        finding::{TOPICS_DELETED, TOPICS_LOST, TOPICS_NOT_COPIED},
         report::InstanceReport,
     },
     language::Text,
@@ -50,8 +50,16 @@ impl Waived {
     pub fn obstacles(self, slave: &InstanceReport, timeline: u64) -> Vec<(Text, &'static str)> {
         let is_stale = slave.in_sync_in(timeline).is_none() && !self.stale;
         let stale = is_stale.then(|| text!("it is not known to have all messages", "它不一定有全部消息"));
-        let lacks = |it: &&Cause| (TOPICS_LOST.is(it) || TOPICS_NOT_COPIED.is(it)) && !self.lost_topics;
-        let topics = slave.reasons.iter().find(lacks).map(|cause| (Text::of(&cause.what), "--accept-lost-topics"));
+        // To a slave, what its master has lost looks like a deletion.
+        let lacks = |it: &&Cause| {
+            [TOPICS_LOST, TOPICS_DELETED, TOPICS_NOT_COPIED].iter().any(|kind| kind.is(it)) && !self.lost_topics
+        };
+        let topics = slave
+            .reasons
+            .iter()
+            .chain(&slave.warnings)
+            .find(lacks)
+            .map(|cause| (Text::of(&cause.what), "--accept-lost-topics"));
         stale.map(|what| (what, "--accept-stale")).into_iter().chain(topics).collect()
     }
 }

@@ -129,4 +129,9 @@ findings! {
     STEP_FAILED: "step-failed",
         "cannot {step}: {why}", ""
         => "没有做成这一步（{step}）：{why}", "";
+    HANDS_OFF: "hands-off",
+        "the agent on {host} has its hands off‹ ({why})›",
+        "`rocketmq-agent hands-on` there shows what it would do, and asks"
+        => "{host} 上的 agent 已放手‹（{why}）›",
+        "在那里运行 `rocketmq-agent hands-on` 会显示它将做什么，并询问";
 }

@@ -93,6 +93,9 @@ fn plan_directories(desired: &Desired, observed: &Observed, plan: &mut Plan) -> 
             Some(Fact::Known(DirectoryState::Missing)) => {
                 plan.steps.push(Step::MakeDirectory { path: directory.path.clone() });
             }
+            Some(Fact::Known(DirectoryState::Unbound(source))) => {
+                plan.steps.push(Step::Bind { path: directory.path.clone(), source: source.clone() });
+            }
             // The folder holds another broker's data, and stays as it is.
             Some(Fact::Known(DirectoryState::Foreign(_)))
                 if desired.instances.iter().any(|it| holds(it, &directory.path) && is_foreign(it, observed)) => {}
@@ -164,7 +167,9 @@ fn is_foreign(instance: &Instance, observed: &Observed) -> bool {
 
 fn has_unusable_folder(instance: &Instance, observed: &Observed) -> bool {
     let mut all = observed.directories.iter();
-    all.any(|(path, state)| matches!(state, Fact::Known(DirectoryState::Unusable(_))) && holds(instance, path))
+    all.any(|(path, state)| {
+        matches!(state, Fact::Known(DirectoryState::Unusable(_) | DirectoryState::Unbound(_))) && holds(instance, path)
+    })
 }
 
 fn claim(instance: &Instance, identity: &StoreIdentity, state: &observed::StoreState) -> store::StoreClaim {

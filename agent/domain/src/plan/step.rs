@@ -18,6 +18,8 @@ pub enum Step {
         /// The missing folder.
         path: PathBuf,
     },
+    /// Mount a folder at another path.
+    Bind { path: PathBuf, source: PathBuf },
     /// Make root the owner of a folder and of the agent's files in it.
     TakeOver {
         /// The folder to take over.
@@ -73,6 +75,7 @@ impl Step {
         match self {
             Step::MakeDirectory { path }
             | Step::TakeOver { path }
+            | Step::Bind { path, .. }
             | Step::KeepFile { path, .. }
             | Step::WriteFile { path } => {
                 desired.instances.iter().find(|it| holds(it, path)).map(|it| &it.launch.instance)
@@ -96,6 +99,7 @@ impl std::fmt::Display for Step {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
         let text = match self {
             Step::MakeDirectory { path } => text!("create folder {}", "建立目录 {}", path.display()),
+            Step::Bind { path, source } => text!("mount {} at {}", "把 {} 挂载到 {}", source.display(), path.display()),
             Step::TakeOver { path } => text!("take over folder {}", "接管目录 {}", path.display()),
             Step::KeepFile { path, lost } => {
                 let lost = match lost.is_empty() {

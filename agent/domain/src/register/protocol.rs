@@ -22,7 +22,9 @@ impl Protocol {
     pub const QUEUES: Self = Self(6);
     /// Drains at a shutdown, orphaned timers, `broker.alone_on_4x` and `rollout.after_updates`.
     pub const REBOOTS: Self = Self(7);
-    pub const OWN: Self = Self::REBOOTS;
+    /// Exact stores, `acl.carry_from`, the switch `hands-off`, and adoptions.
+    pub const ADOPTIONS: Self = Self(8);
+    pub const OWN: Self = Self::ADOPTIONS;
 
     /// Returns the protocol of an agent that names none, from whether it reads timelines, fences, and names its boot.
     pub fn of_signs(signs: [bool; 3]) -> Self {

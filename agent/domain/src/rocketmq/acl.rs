@@ -3,6 +3,8 @@
 //! never comes in here: [`SECRET_KEY`] stands in its place until the agent writes the file. Nothing that is shown,
 //! compared or sent can therefore contain the key.
 
+pub mod migration;
+
 use crate::language::Text;
 use crate::vocabulary::{Role, Version, is_secret};
 use serde_json::json;
@@ -98,7 +100,7 @@ pub struct Acl {
     /// The generation that the release uses.
     pub generation: Generation,
     /// With ACL 1.0, the operator's own accounts and white lists: a file, or a `conf` folder of RocketMQ. A relative
-    /// path starts at each broker's folder.
+    /// path starts at each broker's folder. With ACL 2.0, the value of `carry_from`.
     pub accounts_from: Option<PathBuf>,
 }
 
@@ -152,6 +154,11 @@ pub const INNER: &str = "innerClientAuthenticationCredentials";
 const PROXY_SIGNS: &str = "enableAclRpcHookForClusterMode";
 
 impl Acl {
+    /// Returns whether brokers of ACL 2.0 take over the accounts of ACL 1.0.
+    pub fn migrates(&self) -> bool {
+        self.generation == Generation::Two && self.accounts_from.is_some()
+    }
+
     /// Returns the lines of broker.conf.
     pub fn broker(&self) -> Vec<(&'static str, String)> {
         if self.generation == Generation::One {
@@ -191,11 +198,8 @@ impl Acl {
     /// for its topics and offsets (`BrokerOuterAPI` of 4.x), so the file admits their addresses. The operator's own file
     /// gets nothing added, so that it admits nobody else.
     pub fn plain_acl(&self, others: &BTreeSet<IpAddr>) -> Option<String> {
-        if self.generation == Generation::Two {
-            return None;
-        }
-        if self.accounts_from.is_some() {
-            return Some(self.accounts());
+        if self.generation == Generation::Two || self.accounts_from.is_some() {
+            return self.accounts_from.is_some().then(|| self.accounts());
         }
         let mut text = super::properties::FIRST_LINE.to_owned();
         text += "globalWhiteRemoteAddresses:";

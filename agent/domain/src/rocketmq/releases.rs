@@ -218,7 +218,7 @@ pub fn on_the_way(from: Version, to: Version) -> Vec<Text> {
             lines.push(text!("clients of 4.x still work with 5.x", "4.x 的客户端可以继续用于 5.x"));
         }
         if crosses(WITHOUT_ACL_1) {
-            lines.push(text!("aclEnable has no effect from {WITHOUT_ACL_1} on: switch to authenticationEnabled first, or the brokers accept everybody", "从 {WITHOUT_ACL_1} 起 aclEnable 不起作用：先改用 authenticationEnabled，否则 broker 谁都能进"
+            lines.push(text!("aclEnable has no effect from {WITHOUT_ACL_1} on: without [acl], switch to authenticationEnabled first, or the brokers accept everybody", "从 {WITHOUT_ACL_1} 起 aclEnable 不起作用：没有 [acl] 时先改用 authenticationEnabled，否则 broker 谁都能进"
             ));
         }
         // From 5.1.1 on, the controller keeps the brokers' ids (docs of persistent_unique_broker_id).

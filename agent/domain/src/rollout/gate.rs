@@ -221,6 +221,9 @@ pub(super) fn host_obstacle(own: &HostReport, view: &HostView) -> Option<Cause> 
             return Some(health::finding::HOST_UNKNOWN.with_known(&[("host", Some(host)), ("why", why)]));
         }
     };
+    if let Some(cause) = report.hands_off() {
+        return Some(cause);
+    }
     if let Some(difference) = report.difference(own) {
         return Some(difference.with(&[("host", host)]));
     }

@@ -97,6 +97,11 @@ pub enum Action {
 }
 
 impl Action {
+    /// A NameServer that has restarted learns of a fence only by a registration.
+    pub fn is_of_fence(&self) -> bool {
+        matches!(self, Self::NoteFence(_) | Self::SetFence { .. } | Self::ReleaseFence | Self::Register)
+    }
+
     /// Returns whether the action must come from a plan with a configuration that was read just now.
     pub fn needs_fresh_config(&self) -> bool {
         !matches!(self, Self::EndPromotion | Self::NoteAlone { .. } | Self::EndAlone | Self::Register)

@@ -30,7 +30,7 @@ pub(super) fn read_acl(file: &ClusterFile, version: Option<Version>, problems: &
         access_key: acl.access_key.as_ref()?.value.clone(),
         key_file: acl.key_file.as_ref().map_or(KEY_FILE, |path| path.value.as_str()).into(),
         generation: Generation::for_version(version?),
-        accounts_from: acl.accounts_from.as_ref().map(|path| path.value.as_str().into()),
+        accounts_from: acl.accounts_from.as_ref().or(acl.carry_from.as_ref()).map(|path| path.value.as_str().into()),
     })
 }
 
@@ -51,14 +51,16 @@ fn judge_generation(acl: &AclFile, version: Version, problems: &mut Problems<'_>
             text!("choose a longer one", "换一个更长的名字"),
         );
     }
-    let Some(path) = &acl.accounts_from else { return };
-    if !is_one {
+    let Some(path) = acl.accounts_from.as_ref().or(acl.carry_from.as_ref()) else { return };
+    if !is_one && acl.accounts_from.is_some() {
         let what = text!(
             "RocketMQ {version} runs with ACL 2.0, where these accounts and white lists do not count",
             "RocketMQ {version} 使用 ACL 2.0，这些账号和白名单在那里不起作用"
         );
-        let fix =
-            text!("declare the accounts with [[user]], and remove this key", "用 [[user]] 声明这些账号，并去掉这个键");
+        let fix = text!(
+            "let `rocketmq-agent upgrade` carry them, or declare them with [[user]] and remove this key",
+            "让 `rocketmq-agent upgrade` 迁移它们，或用 [[user]] 声明它们并去掉这个键"
+        );
         problems.add(path.at, "dead-key", "acl.accounts_from", what, fix);
     } else if path.value.is_empty() || path.value.split('/').any(|part| part == "..") {
         let what = text!("must be a path without \"..\"", "必须是不含 \"..\" 的路径");

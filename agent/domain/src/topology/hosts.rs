@@ -3,7 +3,7 @@
 use super::{
     Host, Mode, addresses,
     checks::{by_name, judge_host_list},
-    services,
+    services, stores,
 };
 use crate::{
     cluster_file::{At, ClusterFile, HostFile, NAMESRV_PORT, problem::Problems},
@@ -39,6 +39,7 @@ pub(super) fn read_hosts(file: &ClusterFile, mode: Option<Mode>, problems: &mut 
         );
     }
     judge_names(file, problems);
+    stores::judge(file, mode, problems);
     addresses::judge_addresses(file, problems);
     let mut without_witnesses = 0..;
     let (in_namesrv, mut with_namesrv) = (is_in_namesrv(file), 0..);

@@ -1,7 +1,7 @@
 //! How the levels of JVM settings and properties add up for one instance.
 
 use crate::{
-    cluster_file::{At, BrokerFile, ClusterFile, JvmFile},
+    cluster_file::{At, BrokerFile, ClusterFile, JvmFile, Properties},
     vocabulary::{BrokerName, HostName, Limits, Role, Size},
 };
 use std::{
@@ -36,6 +36,9 @@ pub struct Dirs {
     pub store: Option<PathBuf>,
     pub commit_log: Option<PathBuf>,
     pub logs: Option<PathBuf>,
+    /// The store itself, where `store` has one folder for each broker.
+    pub exact_store: Option<PathBuf>,
+    pub exact_commit_log: Option<PathBuf>,
 }
 
 impl JvmSettings {
@@ -76,6 +79,8 @@ pub struct Layers {
     host_broker: BTreeMap<HostName, Roles>,
     host_proxy: BTreeMap<HostName, JvmFile>,
     group: BTreeMap<BrokerName, Roles>,
+    /// The exact stores and commit logs of the hosts that name any.
+    exact: BTreeMap<HostName, [Properties; 2]>,
 }
 
 #[derive(Debug, Default)]
@@ -135,7 +140,17 @@ impl Layers {
     /// Returns the settings of a broker with that group and role on that host. Later levels override earlier ones:
     /// `[broker]`, the host, the group. Within a level, the settings for the role override those for both roles.
     pub fn broker(&self, host: &HostName, group: &BrokerName, role: Role) -> JvmSettings {
-        self.broker_with(host, self.group.get(group), role)
+        let mut settings = self.broker_with(host, self.group.get(group), role);
+        let dirs = &mut settings.dirs;
+        let exact = |at: usize| Some(self.exact.get(host)?[at].get(group.as_str())?.value.trim_end_matches('/').into());
+        (dirs.exact_store, dirs.exact_commit_log) = (exact(0), exact(1));
+        dirs.store.take_if(|_| dirs.exact_store.is_some());
+        dirs.commit_log.take_if(|_| dirs.exact_store.is_some() || dirs.exact_commit_log.is_some());
+        settings
+    }
+
+    pub fn has_exact_stores(&self) -> bool {
+        !self.exact.is_empty()
     }
 
     /// Returns the names of enough groups to cover every list of Java options that groups have.
@@ -189,6 +204,10 @@ pub(super) fn layers(file: &ClusterFile) -> Layers {
         host_namesrv: hosts().map(|(name, host)| (name, host.namesrv.jvm.clone())).collect(),
         host_broker: hosts().map(|(name, host)| (name, Roles::from(&host.broker))).collect(),
         host_proxy: hosts().filter_map(|(name, host)| Some((name, host.proxy.as_ref()?.jvm.clone()))).collect(),
+        exact: hosts()
+            .filter(|(_, host)| !host.stores.is_empty() || !host.commit_logs.is_empty())
+            .map(|(name, host)| (name, [host.stores.clone(), host.commit_logs.clone()]))
+            .collect(),
         group: file
             .named_groups
             .iter()

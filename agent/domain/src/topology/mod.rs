@@ -29,6 +29,7 @@ mod settings;
 mod slaves;
 mod source;
 mod spellings;
+mod stores;
 pub(crate) mod tls;
 mod topics;
 mod twins;

@@ -148,6 +148,7 @@ pub fn kind(aim: &Aim) -> &'static str {
         Aim::Convert(_) => "way back",
         Aim::Stop(_) => "stop",
         Aim::Start(_) => "start",
+        Aim::Adopt | Aim::GiveBack => "handover",
     }
 }
 

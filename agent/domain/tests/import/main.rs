@@ -78,8 +78,10 @@ fn the_file_of_a_cluster_that_runs_places_and_sets_what_runs() {
         let made = cluster_file(&found).unwrap();
         let (again, same, found_again) = of(&made.text);
         assert_eq!((same, again.mode), (placement, topology.mode), "{}:\n{}", path.display(), made.text);
-        let is_of_secrets =
-            |note: &str| note.ends_with("is a secret and was left out") || note.contains("plain_acl.yml");
+        let is_of_secrets = |note: &str| {
+            note.ends_with("is a secret and was left out")
+                || ["plain_acl.yml", "manages flushDiskType"].iter().any(|it| note.contains(it))
+        };
         let (of_controllers, others): (Vec<_>, Vec<_>) = made.notes.iter().partition(|it| it.contains("dledger-n2"));
         assert!(others.iter().all(|note| is_of_secrets(note)), "{:#?}", made.notes);
         assert_eq!(of_controllers.len(), usize::from(topology.mode.has_controllers()));
@@ -111,18 +113,38 @@ fn notes_with(keys: &[(&str, &str)]) -> (String, Vec<String>) {
 }
 
 #[test]
-fn what_one_broker_alone_has_stands_in_its_group_and_a_store_elsewhere_is_said() {
+fn what_one_broker_alone_has_stands_in_its_group_and_a_store_stays() {
     let (text, notes) =
         notes_with(&[("fileReservedTime", "720"), ("storePathRootDir", "/data/store"), ("secretKey", "12345678")]);
     let file: toml::Table = text.parse().unwrap();
     assert_eq!(file["group"][0]["master"]["config"]["fileReservedTime"].as_integer(), Some(720), "{text}");
     assert!(!text.contains("12345678"), "{text}");
-    assert_eq!(notes.len(), 2, "{notes:#?}");
-    assert!(notes[1].ends_with("move /data/store to /var/lib/rocketmq/broker-a/store"), "{notes:#?}");
-    assert!(
-        notes[1].contains(r#"store_dir = "/data" for it, stop the broker, and rename /data/store to /data/broker-a."#)
-    );
-    assert!(notes_with(&[("storePathCommitLog", "/d1/log,/d2/log")]).1[0].ends_with("do not hand it over"));
+    assert_eq!(notes.len(), 1, "{notes:#?}");
+    assert_eq!(of(&text).2.brokers[0].config["storePathRootDir"], "/data/store");
+}
+
+#[test]
+fn a_store_in_a_home_is_reached_through_the_instance_folder() {
+    let store = "/var/lib/rocketmq/broker-a/store";
+    for (log, way) in [
+        ("/root/store/log/", "/var/lib/rocketmq/broker-a/store/log"),
+        ("/home/mq/log", "/var/lib/rocketmq/broker-a/commitlog"),
+        ("/data/log", "/data/log"),
+    ] {
+        let (text, _) = notes_with(&[("storePathRootDir", "/root/store"), ("storePathCommitLog", log)]);
+        let config = &of(&text).2.brokers[0].config;
+        assert_eq!([&config["storePathRootDir"], &config["storePathCommitLog"]], [store, way]);
+    }
+}
+
+#[test]
+fn several_disks_a_whole_home_and_nested_stores_are_refused() {
+    let nested = format!("{TWO_HOSTS}stores = {{ broker-a = \"/data\", broker-b = \"/data/slave\" }}\n");
+    let keys =
+        [("storePathCommitLog", "/d1,/d2"), ("readOnlyCommitLogStorePaths", "/d2"), ("storePathRootDir", "/root")];
+    for text in keys.map(|key| notes_with(&[key]).0).into_iter().chain([nested]) {
+        assert_eq!(topology::read(&text).unwrap_err()[0].rule, "bad-path", "{text}");
+    }
 }
 
 #[test]

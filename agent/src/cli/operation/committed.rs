@@ -15,9 +15,10 @@ use crate::{
 };
 use anyhow::{Context, bail};
 use rocketmq_agent_domain::{
-    health::cluster::ClusterReport,
+    health::{cluster::ClusterReport, report::in_words},
     language::Text,
     operations::{
+        adoption,
         membership::Operation,
         preview,
         step::{Amendment, Edit},
@@ -149,6 +150,16 @@ impl Committed {
         Ok(())
     }
 
+    /// Refuses an operation while an agent would not do its part.
+    async fn has_hands_on(&self, needs_all_instances: bool) -> anyhow::Result<()> {
+        let Ok(report) = self.report().await else { return Ok(()) };
+        let stranger = adoption::stranger(&report).filter(|_| needs_all_instances);
+        match stranger.or_else(|| report.hands_off().as_ref().map(in_words)) {
+            Some(why) => bail!(text!("nothing was changed: {why}", "没有做任何更改：{why}")),
+            None => Ok(()),
+        }
+    }
+
     /// Returns the intent of this name, if it runs.
     pub fn running(&self, name: &str) -> Option<Intent> {
         self.document().intents().find(|intent| intent.aim.name() == name).cloned()
@@ -193,6 +204,7 @@ impl Committed {
         to_do: Option<Text>,
     ) -> anyhow::Result<ExitCode> {
         preview::may_begin(&aim, self.document(), &apply::agents(&self.hosts)).map_err(anyhow::Error::msg)?;
+        self.has_hands_on(!matches!(aim, Aim::Adopt | Aim::GiveBack)).await?;
         if let Some(code) = how.ends_here()? {
             return Ok(code);
         }
@@ -224,6 +236,7 @@ impl Committed {
     /// Commits an operation of one step. Two config hosts cannot decide anything while one of them is lost, so the host
     /// that a person has named as lost is left out.
     pub async fn commit(&mut self, operation: Operation, lost: Option<&HostName>, message: &str) -> anyhow::Result<()> {
+        self.has_hands_on(!matches!(operation, Operation::Drain { .. } | Operation::Undrain { .. })).await?;
         let is_needed = |lost: &&HostName| !self.has_majority() && self.document().config_hosts().contains(*lost);
         let without = lost.filter(is_needed).into_iter().cloned().collect();
         let (operation, voters) = (Some(operation), Voters { without, ..self.voters()? });

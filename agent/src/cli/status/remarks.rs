@@ -17,6 +17,7 @@ use rocketmq_agent_domain::{
         report::{blocked_in_words, in_words},
         turn::Turn,
     },
+    operations::finding::NOT_ADOPTED,
     vocabulary::{Cause, HostName, InstanceName, Line},
 };
 use std::collections::BTreeSet;
@@ -40,6 +41,11 @@ pub(super) fn remarks(report: &ClusterReport, is_whole: bool) -> Vec<String> {
             continue;
         }
         let Some(own) = &view.report else { continue };
+        lines.extend(own.hands_off().map(|cause| format!("- {}", in_words(&cause))));
+        let foreign = Vec::from_iter(own.instances.iter().filter(|it| it.foreign).map(|it| it.instance.as_str()));
+        if !foreign.is_empty() {
+            lines.push(format!("- {host} {}: {}", foreign.join(", "), in_words(&NOT_ADOPTED.with(&[]))));
+        }
         let remarks = own.config.remarks.iter();
         lines.extend(remarks.map(|remark| text!("- {host} config: {remark}", "- {host} 配置：{remark}").into()));
         lines.extend(own.config.notify_failures.iter().map(|cause| format!("- {host}: {}", in_words(cause))));

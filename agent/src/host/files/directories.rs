@@ -112,7 +112,7 @@ pub fn observe_base(path: &Path, account: Account) -> Result<DirectoryState, Fil
 }
 
 /// Returns the nearest folder above `path` that the account may not enter, such as root's home.
-fn closed_to(path: &Path, account: Account) -> Option<&Path> {
+pub fn closed_to(path: &Path, account: Account) -> Option<&Path> {
     path.ancestors().skip(1).find(|ancestor| {
         fs::metadata(ancestor).is_ok_and(|found| {
             let bit = match () {

@@ -74,6 +74,7 @@ impl Host {
             stop_deadline: Duration::ZERO,
             limits: Default::default(),
             written: Vec::new(),
+            binds: Default::default(),
             fingerprint: String::new(),
         };
         let known = [Known { launch, rendered: vec!["broker.conf".to_owned()] }];

@@ -27,6 +27,8 @@ const DEPTH: u8 = 8;
 pub enum AccountsError {
     #[error(transparent)]
     File(#[from] FileError),
+    #[error("{0}")]
+    Uncarried(Text),
     /// The file may be RocketMQ's sample, whose keys are public.
     #[error("{}", text!("no file of ACL 1.0 at {} has the account {name}", "{} 中没有含账号 {name} 的 ACL 1.0 文件", path.display()))]
     Others { path: PathBuf, name: String },
@@ -49,6 +51,15 @@ impl AccountsError {
 /// # Errors
 /// A file cannot be read, or none has the administrator.
 pub fn copies(acl: &Acl, home: &Path) -> Result<BTreeMap<PathBuf, String>, AccountsError> {
+    let (mut copies, conf) = (all(acl, home)?, home.join("conf"));
+    // The broker reads the files in its own folder where they are.
+    let is_in_place = acl.accounts_from.as_ref().is_some_and(|from| home.join(from) == conf);
+    copies.retain(|path, _| !is_in_place || !path.starts_with(conf.join(MORE)));
+    Ok(copies)
+}
+
+/// Returns all texts that it reads.
+pub(super) fn all(acl: &Acl, home: &Path) -> Result<BTreeMap<PathBuf, String>, AccountsError> {
     let Some(from) = acl.accounts_from.as_ref().map(|from| home.join(from)) else { return Ok(BTreeMap::new()) };
     let (conf, is_file) = (home.join("conf"), is_yaml(&from));
     let (main, own) = (if is_file { from.clone() } else { from.join(PLAIN_ACL) }, conf.join(PLAIN_ACL));
@@ -74,8 +85,7 @@ pub fn copies(acl: &Acl, home: &Path) -> Result<BTreeMap<PathBuf, String>, Accou
     if !all.values().chain(more.iter().map(|(_, text)| text)).any(|text| text.lines().any(is_admin)) {
         return Err(AccountsError::Others { path: from, name: name.to_owned() });
     }
-    // The broker reads the files in its own folder where they are.
-    all.extend(more.into_iter().filter(|_| from != conf).map(|(name, text)| (conf.join(MORE).join(name), text)));
+    all.extend(more.into_iter().map(|(name, text)| (conf.join(MORE).join(name), text)));
     Ok(all)
 }
 

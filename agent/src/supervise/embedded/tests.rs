@@ -68,6 +68,7 @@ impl Host {
             stop_deadline: Duration::from_millis(200),
             limits: Default::default(),
             written: Vec::new(),
+            binds: Default::default(),
             fingerprint: "f1".to_owned(),
         }
     }

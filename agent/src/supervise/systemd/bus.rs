@@ -48,6 +48,8 @@ pub(super) trait Unit {
     #[zbus(property)]
     fn sub_state(&self) -> zbus::Result<String>;
     #[zbus(property)]
+    fn bound_by(&self) -> zbus::Result<Vec<String>>;
+    #[zbus(property)]
     fn job(&self) -> zbus::Result<(u32, OwnedObjectPath)>;
 }
 

@@ -3,8 +3,11 @@
 use super::{
     Systemd,
     bus::{self, Snapshot},
-    manager, units, view,
+    manager,
+    session::Session,
+    units, view,
 };
+use crate::host::untrusted::if_there;
 use crate::supervise::{
     Start, Supervisor, SupervisorError, ending,
     handle::Handle,
@@ -215,6 +218,13 @@ impl Supervisor for Systemd {
 
     async fn retire(&self, name: &InstanceName) -> Result<(), SupervisorError> {
         units::retire(&self.shared, &self.shared.connection().await?, name).await
+    }
+
+    async fn forget(&self, name: &InstanceName) -> Result<(), SupervisorError> {
+        let (_turn, path) = (self.shared.turn.lock().await, record::path(&self.shared.folder, name));
+        Session::open().await?.remove(&self.shared.unit(name)?).await?;
+        self.shared.lock().remove(name);
+        if_there(std::fs::remove_file(&path)).map(drop).map_err(|source| SupervisorError::Record { path, source })
     }
 
     fn warnings(&self, name: &InstanceName) -> Vec<Cause> {

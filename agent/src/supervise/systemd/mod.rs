@@ -10,10 +10,13 @@ mod calls;
 mod clock;
 mod drain;
 mod ended;
+pub mod foreign;
 mod journal;
+pub mod mounts;
 mod own;
 mod release;
 pub mod removal;
+mod session;
 mod still;
 mod units;
 mod view;
@@ -23,17 +26,14 @@ pub use drain::is_stopping;
 pub use own::{lacks_unit, limit_memory, start_agent};
 pub use release::{fit_packaged_units, misfits, release, release_for};
 
-use self::{
-    bus::{ManagerProxy, Snapshot},
-    still::Still,
-};
+use self::{bus::Snapshot, session::manager, still::Still};
 use super::{
     Gate, SupervisorError, now,
     preflight::{self, Preflight},
     random,
     record::{self, Record},
 };
-use crate::host::accounts::Account;
+use crate::host::{accounts::Account, hands};
 use futures_util::{StreamExt, stream};
 use rocketmq_agent_domain::{
     desired::unit,
@@ -317,6 +317,9 @@ impl Shared {
         let unit = self.unit(name)?;
         let asked = |source| SupervisorError::bus(text!("ask systemd about {unit}", "向 systemd 查询 {unit}"), source);
         let snapshot = Snapshot::take(connection, &unit).await.map_err(asked)?;
+        if hands::are_off() {
+            return self.note(connection, name, &snapshot).await.map(|_| snapshot);
+        }
         // Restart first and record the end afterwards: the evidence of why it ended stays available for a while.
         self.restart_at_once(connection, name, &snapshot).await?;
         if self.note(connection, name, &snapshot).await? {
@@ -383,12 +386,6 @@ impl Shared {
             shared.tell();
         });
     }
-}
-
-async fn manager(connection: &Connection) -> Result<ManagerProxy<'static>, SupervisorError> {
-    ManagerProxy::new(connection)
-        .await
-        .map_err(|source| SupervisorError::bus(text!("reach systemd", "连接 systemd"), source))
 }
 
 #[cfg(test)]

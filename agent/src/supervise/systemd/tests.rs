@@ -71,6 +71,7 @@ impl Host {
             stop_deadline: Duration::from_secs(60),
             limits: Default::default(),
             written: Vec::new(),
+            binds: Default::default(),
             fingerprint: "f1".to_owned(),
         }
     }

@@ -1,7 +1,7 @@
 //! Writes and enables the unit files, so that the instances start at boot even without an agent. Units that the agent
 //! did not create are never touched.
 
-use super::{Shared, bus::ManagerProxy, manager, release};
+use super::{Shared, UNITS, bus::ManagerProxy, manager, release};
 use crate::{
     host::untrusted::paths,
     host::{accounts, files, unprivileged, untrusted::Budget},
@@ -18,7 +18,7 @@ use rocketmq_agent_domain::{
 use std::{
     fs, io,
     os::unix::fs::MetadataExt,
-    path::Path,
+    path::{Path, PathBuf},
     sync::{Once, PoisonError},
     time::{Duration, Instant},
 };
@@ -67,8 +67,7 @@ pub(super) async fn keep(
     }
     let mut changed = found.as_ref() != Some(&text);
     if changed {
-        let failed = |source| SupervisorError::UnitFile { source };
-        files::write_file(&path, text.as_bytes(), 0o644, None).map_err(failed)?;
+        write(&path, &text)?;
         tracing::info!(instance = %launch.instance, "{}: wrote {}", launch.instance, path.display());
     }
     let asked = |source| SupervisorError::bus(text!("enable {name}", "启用 {name}"), source);
@@ -134,7 +133,7 @@ pub(super) async fn limit(shared: &Shared, connection: &Connection, limits: &Lim
         });
         return Ok(());
     }
-    files::write_file(&path, text.as_bytes(), 0o644, None).map_err(|source| SupervisorError::UnitFile { source })?;
+    write(&path, &text)?;
     tracing::info!("wrote {}", path.display());
     reload(&manager).await
 }
@@ -183,6 +182,14 @@ pub(super) fn instances(folder: &Path, own: &LocalNames) -> io::Result<Vec<Insta
         names.extend(name.filter(|_| ours()));
     }
     Ok(names)
+}
+
+pub(super) fn path(unit: &str) -> PathBuf {
+    Path::new(UNITS).join(unit)
+}
+
+pub(super) fn write(path: &Path, text: &str) -> Result<(), SupervisorError> {
+    files::write_file(path, text.as_bytes(), 0o644, None).map_err(|source| SupervisorError::UnitFile { source })
 }
 
 pub(super) fn read(path: &Path) -> Result<Option<String>, SupervisorError> {

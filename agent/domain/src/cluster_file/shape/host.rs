@@ -57,6 +57,18 @@ pub(super) const HOST: &[Key] = &[
         "`cluster.base_dir`",
         "The folder for everything on this host, if its disks differ from those of the others.",
     ),
+    key(
+        "stores",
+        Kind::Properties,
+        "none",
+        "The exact store (`storePathRootDir`) of each group's broker on this host, in any role: `broker-a = \"/data/store\"`. It overrides `store_dir` and `commit_log_dir`. A folder below `/root` or `/home` is mounted into the instance's folder, and the home's rights stay.",
+    ),
+    key(
+        "commit_logs",
+        Kind::Properties,
+        "in the store",
+        "The same for the folder with the files of the commit log (`storePathCommitLog`). One folder for each group; not in mode `dledger`.",
+    ),
     key("agent_port", Kind::Integer, "`agent.port`", "The port of this host's agent."),
     key("sync_port", Kind::Integer, "`agent.sync_port`", "The port of this host's config sync."),
     key("limits", Kind::Section(HOST_LIMITS), "", "Overrides of the limits for this host's instances."),

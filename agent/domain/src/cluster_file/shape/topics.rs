@@ -171,4 +171,10 @@ pub(super) const ACL: &[Key] = &[
         "none",
         "Up to 5.2: your own accounts and white lists on each host, as a `.yml` file or a folder with `plain_acl.yml` and `acl/`. The brokers get them unchanged, so they must have the administrator. A relative path starts at the broker's folder.",
     ),
+    key(
+        "carry_from",
+        Kind::Text,
+        "none",
+        "From 5.3.0: at each start, a broker creates those accounts of these files that it lacks. `rocketmq-agent upgrade` puts it in the place of `accounts_from`, and removes it at its end.",
+    ),
 ];

@@ -6,6 +6,7 @@
 
 pub mod drain;
 mod lock;
+pub mod mount;
 mod quoting;
 mod release;
 mod slice;
@@ -224,8 +225,9 @@ fn recovery(launch: &Launch, options: &Options<'_>) -> Result<Option<String>, Un
     let argument = |path| path_text(path).map(|text| quoting::argument(&text));
     let (agent, root, log) = (argument(agent)?, argument(&store.root)?, argument(&store.commit_log)?);
     Ok(Some(format!(
-        "-{} {agent} prepare-store --store {root} --commit-log {log}",
-        lock::words(launch, options)?.join(" ")
+        "-{} {agent}{} prepare-store --store {root} --commit-log {log}",
+        lock::words(launch, options)?.join(" "),
+        options.names.option()
     )))
 }
 

@@ -49,6 +49,7 @@ fn launch() -> Launch {
         stop_deadline: Duration::from_secs(300),
         limits: Default::default(),
         written: Vec::new(),
+        binds: Default::default(),
         fingerprint: "0123456789abcdef".to_owned(),
     }
 }
@@ -161,7 +162,7 @@ fn a_unit_of_a_named_cluster_names_nothing_of_the_first_one() {
     let line = |start: &str| text.lines().find(|line| line.starts_with(start)).unwrap().to_owned();
     assert_eq!(line("Wants=rocketmq"), "Wants=rocketmq-admission@orders:broker-a.service");
     assert_eq!(line("Slice="), "Slice=rocketmq_orders.slice");
-    assert_eq!(text.matches("/usr/bin/rocketmq-agent --cluster orders ").count(), 3, "{text}");
+    assert_eq!(text.matches("/usr/bin/rocketmq-agent --cluster orders ").count(), 4, "{text}");
     assert_eq!(name(&orders, &"broker-a".parse().unwrap()).unwrap(), "rocketmq_orders-broker-a.service");
 }
 

@@ -48,6 +48,10 @@ meanings! {
         "A topic has more write queues than read queues, or no permission to read." => "主题的写队列多于读队列，或没有读权限。",
         "Sends get SEND_OK, but no consumer gets those messages." => "发送得到 SEND_OK，但没有消费者能收到这些消息。",
         "Raise its read queues, or set its permission to 6, with `mqadmin updateTopic`." => "用 `mqadmin updateTopic` 增加读队列，或把权限设为 6。";
+    "topics-deleted":
+        "At least half of a running broker's topics or consumer groups were deleted." => "运行中的 broker 的主题或消费组被删除了至少一半。",
+        "Their clients fail. The broker stays ready, and this note ends after an hour." => "它们的客户端会失败。broker 仍然就绪，这条提示一小时后消失。",
+        "Nothing, if it was on purpose. Otherwise run `rocketmq-agent restore INSTANCE`; the earlier copies stay." => "如果是有意的，不用处理。否则运行 `rocketmq-agent restore INSTANCE`；之前的副本会保留。";
     "unread-deleted":
         "Retention or a full disk has deleted messages that a consumer group had not read." => "消息在消费组读取之前，因过期或磁盘已满被删除。",
         "The group never gets them. It goes on with the oldest message that is left." => "这个消费组永远收不到它们。它会从剩下的最早消息继续。",

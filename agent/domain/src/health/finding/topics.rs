@@ -58,4 +58,9 @@ findings! {
         "leave it a spare core; `rocketmq-agent explain broker-spins` names the cures"
         => "它在两次事务之间占满一个核（apache/rocketmq#10966）",
         "给它留一个空闲的核；`rocketmq-agent explain broker-spins` 给出解决办法";
+    TOPICS_DELETED: "topics-deleted",
+        "{count} topics, consumer groups and offsets were deleted while it ran ({since}): {topics}‹ and {more} more›",
+        "if nobody meant to, `rocketmq-agent restore INSTANCE` on the master's host creates them again"
+        => "它运行期间删除了 {count} 个主题、消费组和消费进度（{since}）：{topics}‹ 等，另有 {more} 个›",
+        "如果不是有意的，在主节点的主机上用 `rocketmq-agent restore INSTANCE` 重新创建";
 }

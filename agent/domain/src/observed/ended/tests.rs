@@ -34,6 +34,7 @@ fn launch() -> Launch {
         stop_deadline: Duration::from_secs(300),
         limits: Default::default(),
         written: Vec::new(),
+        binds: Default::default(),
         fingerprint: "f".to_owned(),
     }
 }

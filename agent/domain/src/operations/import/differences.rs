@@ -6,7 +6,7 @@ use super::{
     settings::set_of_namesrv,
 };
 use crate::{
-    desired::{HostFacts, Java, desired, folders::Folders, namesrv_addresses, send_fence},
+    desired::{HostFacts, Java, desired, namesrv_addresses, send_fence},
     language::Text,
     placement::{self, BrokerSeat, Placement},
     plan::declared::{Comparison, KeyFile, Subject},
@@ -21,15 +21,12 @@ use crate::{
     topology::{self, Host, Topology},
     vocabulary::{Role, Size, blanked},
 };
-use std::{
-    collections::{BTreeMap, BTreeSet},
-    path::Path,
-};
+use std::collections::{BTreeMap, BTreeSet};
 
 type Config = BTreeMap<String, String>;
 
 /// Returns one sentence for each difference. Problems for which the file itself is refused are not included.
-pub(super) fn differences(found: &Found, text: &str) -> Vec<Text> {
+pub fn differences(found: &Found, text: &str) -> Vec<Text> {
     let keys = found.brokers.iter().flat_map(|broker| &broker.config).filter(|(_, value)| !value.trim().is_empty());
     let secrets: BTreeSet<&String> = keys.map(|(key, _)| key).filter(|key| holds_secret(key)).collect();
     let mut all: Vec<Text> =
@@ -43,7 +40,7 @@ pub(super) fn differences(found: &Found, text: &str) -> Vec<Text> {
         let seat = host.and_then(|host| members.find(|seat| seat.host == host.name && seat.role() == broker.role()));
         match (host, seat) {
             (Some(host), Some(seat)) => {
-                all.extend(of_broker(broker, host, seat, &topology));
+                all.extend(of_broker(broker, host, seat));
                 let rendered = rendered(&topology, &placement, seat).unwrap_or_default();
                 for key in of_keys(broker, &rendered, &topology, placement.members(&broker.group).count()) {
                     keys.entry(key).or_default().push(Text::of(broker));
@@ -127,7 +124,12 @@ fn of_keys(broker: &Running, rendered: &Config, topology: &Topology, members: us
             text!("{key} is \"{is}\"; with the file it is \"{gets}\"", "{key} 是 \"{is}\"；按文件会是 \"{gets}\"")
         })
     };
-    broker.config.iter().filter_map(differs).collect()
+    let switches = flush::is_switchable(rendered) && !flush::started_with_sync(&broker.config);
+    let flush = (switches && broker.role() == Role::Master).then_some(text!(
+        "the agent manages flushDiskType: sends wait for the disk while no slave follows. Set the key to keep one mode",
+        "flushDiskType 由 agent 管理：没有从节点跟随时，发送会等待磁盘。设置这个键可以固定一种模式"
+    ));
+    broker.config.iter().filter_map(differs).chain(flush).collect()
 }
 
 /// Returns what the agent would change in a broker's topics, consumer groups and users, given every user's key.
@@ -160,38 +162,13 @@ fn of_namesrvs(found: &Found, text: &str, topology: &Topology, placement: &Place
     all
 }
 
-fn of_broker(broker: &Running, host: &Host, seat: &BrokerSeat, topology: &Topology) -> Vec<Text> {
+fn of_broker(broker: &Running, host: &Host, seat: &BrokerSeat) -> Option<Text> {
     let (group, name, port) = (&broker.group, &host.name, broker.address.port());
-    let mut all = Vec::new();
-    if port != seat.port {
-        all.push(text!(
+    (port != seat.port).then(|| {
+        text!(
             "{group} on {name} uses port {port}; the file gives it {}",
             "{name} 上的 {group} 使用端口 {port}，按文件会得到 {}",
             seat.port
-        ));
-    }
-    let folders = Folders::new(&host.base_dir, topology.layout, &seat.instance(), seat.role());
-    let folders = folders.with(&topology.layers.broker(name, group, seat.role()).dirs);
-    let store = broker.folder("storePathRootDir").unwrap_or_else(|| folders.store());
-    let log = broker.folder("storePathCommitLog").unwrap_or_else(|| store.join("commitlog"));
-    // A commit log inside the store moves with it.
-    let moves_along = store != folders.store() && log == store.join("commitlog");
-    if log.to_string_lossy().contains(',') {
-        all.push(text!(
-            "{group} on {name} has its commit log on several disks, which the agent cannot run: do not hand it over",
-            "{name} 上 {group} 的 commit log 在多块磁盘上，agent 无法运行它：不要交接它"
-        ));
-        return all;
-    }
-    let own = Path::new(folders.home.file_name().unwrap_or_default());
-    let log = (!moves_along).then_some((log, folders.commit_log(), "commit_log_dir", own.join("commitlog")));
-    let places = [Some((store, folders.store(), "store_dir", own.to_owned())), log].into_iter().flatten();
-    all.extend(places.filter(|(is, wanted, ..)| is != wanted).map(|(is, wanted, key, below)| {
-        let (dir, is, wanted, below) = (is.parent().unwrap_or(&is).display(), is.display(), wanted.display(), below.display());
-        text!(
-            "the messages of {group} on {name} are in another folder. To keep them on their disk, set {key} = \"{dir}\" for it, stop the broker, and rename {is} to {dir}/{below}. Otherwise stop it, check the free space, and move {is} to {wanted}",
-            "{name} 上 {group} 的消息在别处。要让它们留在原来的磁盘上，为它设置 {key} = \"{dir}\"，停止 broker，再把 {is} 改名为 {dir}/{below}。否则在它停止之后检查剩余空间，把 {is} 移到 {wanted}"
         )
-    }));
-    all
+    })
 }

@@ -71,6 +71,13 @@ impl Running {
         self.config.get(key).map(|path| PathBuf::from(path.trim()))
     }
 
+    /// Returns its commit log, if it names one. Commas separate several disks.
+    pub(super) fn commit_log(&self) -> Option<PathBuf> {
+        let named = ["storePathCommitLog", "readOnlyCommitLogStorePaths"].map(|key| self.config.get(key));
+        let all = Vec::from_iter(named.into_iter().flatten().map(|it| it.trim()).filter(|it| !it.is_empty()));
+        (!all.is_empty()).then(|| all.join(",").into())
+    }
+
     /// Returns the base folder and layout with which the agent would find its store, if there are any.
     pub(super) fn place(&self) -> Option<(PathBuf, Layout)> {
         let store = self.folder("storePathRootDir")?;

@@ -8,8 +8,10 @@ mod differences;
 mod found;
 mod ports;
 mod settings;
+mod stores;
 
 pub use access::generation;
+pub use differences::differences;
 pub use found::{Found, Running};
 
 use crate::{
@@ -53,12 +55,24 @@ pub struct Imported {
 /// # Errors
 /// The file for this kind of cluster cannot be created from outside, or would not restrict access as the brokers do.
 pub fn cluster_file(found: &Found) -> Result<Imported, ImportError> {
+    file_of(found, false)
+}
+
+/// Does the same for `adopt`: the file names every store, and the agent's folders lie apart from the operator's.
+///
+/// # Errors
+/// As above.
+pub fn file_for_adoption(found: &Found) -> Result<Imported, ImportError> {
+    file_of(found, true)
+}
+
+fn file_of(found: &Found, is_apart: bool) -> Result<Imported, ImportError> {
     let mode = found.mode();
     if mode.is_raft() {
         return Err(ImportError::Elected(mode));
     }
     let generation = generation(found)?;
-    let mut imported = written(found, generation, &BTreeSet::new());
+    let mut imported = written(found, generation, &BTreeSet::new(), is_apart);
     // RocketMQ runs with values that the file refuses. They are left out, and so show among the differences.
     let problems = topology::read(&imported.text).err().unwrap_or_default();
     let refused: BTreeSet<&str> = problems.iter().filter_map(|it| Some(it.key.rsplit_once(".config.")?.1)).collect();
@@ -69,24 +83,19 @@ pub fn cluster_file(found: &Found) -> Result<Imported, ImportError> {
         )));
     }
     if !refused.is_empty() {
-        imported = written(found, generation, &refused);
+        imported = written(found, generation, &refused, is_apart);
     }
     imported.notes.extend(differences::differences(found, &imported.text));
     Ok(imported)
 }
 
 /// Returns the file without the `refused` keys of RocketMQ, and the notes on what it cannot have.
-fn written(found: &Found, generation: Option<Generation>, refused: &BTreeSet<&str>) -> Imported {
+fn written(found: &Found, generation: Option<Generation>, refused: &BTreeSet<&str>, is_apart: bool) -> Imported {
     let mode = found.mode();
     let (hosts, ports, mut file) = (found.hosts(), Ports::of(found), Table::new());
     put(&mut file, &["cluster", "name"], found.cluster.as_str());
     put(&mut file, &["cluster", "mode"], mode.name());
-    let bases = write_folders(found, &mut file);
-    let store = dir(found, "storePathRootDir", None);
-    let log = dir(found, "storePathCommitLog", Some("commitlog")).filter(|log| Some(log) != store.as_ref());
-    for (key, dir) in [("store_dir", store), ("commit_log_dir", log)] {
-        dir.iter().for_each(|dir| put(&mut file, &["broker", key], dir.display().to_string()));
-    }
+    let bases = if is_apart { BTreeMap::new() } else { write_folders(found, &mut file) };
     put(&mut file, &["rocketmq", "version"], found.version.to_string());
     let mut notes = access::write(found, generation, &mut file);
     let names = |those: BTreeSet<IpAddr>| {
@@ -135,6 +144,7 @@ fn written(found: &Found, generation: Option<Generation>, refused: &BTreeSet<&st
     }
     file.insert("group".to_owned(), group_tables(&own, &hosts, slaves.unwrap_or_default()));
     notes.extend(declared::write(found, &mut file));
+    stores::write(found, is_apart, &mut file);
     Imported { notes, text: format!("{HEAD}\n{file}") }
 }
 
@@ -164,6 +174,11 @@ fn dir(found: &Found, key: &str, below: Option<&str>) -> Option<PathBuf> {
 
 /// Writes the location of the folders. Returns the base folders of hosts that use another one.
 fn write_folders(found: &Found, file: &mut Table) -> BTreeMap<IpAddr, PathBuf> {
+    let store = dir(found, "storePathRootDir", None);
+    let log = dir(found, "storePathCommitLog", Some("commitlog")).filter(|log| Some(log) != store.as_ref());
+    for (key, dir) in [("store_dir", store), ("commit_log_dir", log)] {
+        dir.iter().for_each(|dir| put(file, &["broker", key], dir.display().to_string()));
+    }
     let places: Vec<_> = found.brokers.iter().filter_map(|broker| Some((broker.host(), broker.place()?))).collect();
     let Some((_, (base, layout))) = places.first() else { return BTreeMap::new() };
     put(file, &["cluster", "base_dir"], base.display().to_string());

@@ -63,6 +63,16 @@ pub enum Aim {
     Stop(BTreeMap<HostName, Boot>),
     /// Starts the members of one group, or all instances.
     Start(Option<BrokerName>),
+    /// The agents run the instances that others have started.
+    Adopt,
+    GiveBack,
+}
+
+/// An adoption, or its way back.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Course {
+    pub is_adoption: bool,
+    pub asked_at: Timestamp,
 }
 
 /// A change of the release, in stages that follow from the file before it.
@@ -109,6 +119,11 @@ impl Resync {
 }
 
 impl Document {
+    pub fn handover(&self) -> Option<Course> {
+        let intent = self.intents().find(|it| matches!(it.aim, Aim::Adopt | Aim::GiveBack))?;
+        Some(Course { is_adoption: intent.aim == Aim::Adopt, asked_at: intent.asked.time })
+    }
+
     /// Returns the upgrade that runs.
     pub fn upgrade(&self) -> Option<&Upgrade> {
         self.intents().find_map(|intent| match &intent.aim {
@@ -130,6 +145,8 @@ impl Aim {
             Self::Upgrade(upgrade) => format!("upgrade-{}", upgrade.release.version),
             Self::Resync(it) => Resync::name(&it.host, it.group.as_str()),
             Self::Convert(mode) => format!("convert-{mode}"),
+            Self::Adopt => "adopt".to_owned(),
+            Self::GiveBack => "give-back".to_owned(),
             Self::Stop(_) => "stop".to_owned(),
             Self::Start(None) => "start".to_owned(),
             Self::Start(Some(group)) => format!("start-{group}"),

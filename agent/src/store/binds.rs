@@ -1,0 +1,42 @@
+//! Checks the mounts that bring a store from somebody's home into its instance's folder. Without its mount, a store would
+//! pass for an empty one.
+
+use super::state::holds_files;
+use rocketmq_agent_domain::{desired::launch::Launch, language::Text, observed::DirectoryState};
+use std::{fs, os::unix::fs::MetadataExt, path::Path};
+
+/// Returns what keeps a mount point from showing its source; `None` if it does.
+pub fn observe(point: &Path, source: &Path) -> Option<DirectoryState> {
+    let inode = |path| fs::symlink_metadata(path).ok().map(|it| (it.dev(), it.ino()));
+    let shown = source.display();
+    let why = match fs::canonicalize(source) {
+        Err(error) => {
+            text!("stands for {shown}, which cannot be used ({error})", "代表 {shown}，而它不能使用（{error}）")
+        }
+        // The home's owner could turn a link to any folder.
+        Ok(real) if real != source => {
+            text!(
+                "stands for the link {shown}: name {} in the cluster file",
+                "代表链接 {shown}：请在集群文件中写 {}",
+                real.display()
+            )
+        }
+        Ok(_) if inode(point) == inode(source) => return None,
+        Ok(_) if holds_files(point).unwrap_or(true) => {
+            text!("has files that {shown} would hide", "中有会被 {shown} 遮住的文件")
+        }
+        Ok(_) => return Some(DirectoryState::Unbound(source.to_owned())),
+    };
+    Some(DirectoryState::Unusable(why))
+}
+
+/// # Errors
+/// A mount of this instance is missing.
+pub fn require(launch: &Launch) -> Result<(), Text> {
+    match launch.binds.iter().find(|(point, source)| observe(point, source).is_some()) {
+        Some((point, source)) => {
+            Err(text!("{} is not mounted at {}", "{} 没有挂载到 {}", source.display(), point.display()))
+        }
+        None => Ok(()),
+    }
+}
