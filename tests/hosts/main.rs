@@ -11,6 +11,7 @@ mod boundary;
 mod campaign;
 mod clients;
 mod config_sync;
+mod custody;
 mod elections;
 mod longer;
 mod moves;
@@ -126,6 +127,7 @@ fn more() -> Vec<Suite<Lab>> {
         aged::suites,
         aged::of_timers,
         patching::suites,
+        custody::suites,
         clients::suites,
         truth::suites,
         voters::suites,

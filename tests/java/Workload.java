@@ -5,7 +5,7 @@
 //
 // It begins paused and without its consumer. A body is PREFIX-KIND-NUMBER, and the kinds are sync, async, ordered, level
 // (delay level 2, 5 s) and timer (5 s). The consumer, of group Reader, asks for a retry of every fiftieth message. The
-// variable RATE sets another number of sends a second.
+// variable RATE, or the command `rate N`, sets another number of sends a second.
 //
 // LOG gets a line for each event, after the time in milliseconds:
 //   OK BODY GROUP MILLIS QUEUE IP OFFSET   the master at IP answered the send with SEND_OK; OFFSET is in its commit log
@@ -73,7 +73,7 @@ public final class Workload {
     private static final String MIXED = "Mixed", ORDERED = "Ordered", GROUP = "Reader", RETRIES = "%RETRY%" + GROUP;
     private static final String CLUSTER = "DefaultCluster";
     private static final int QUEUES = 4;
-    private static final int RATE = Integer.parseInt(System.getenv().getOrDefault("RATE", "200"));
+    private volatile int rate = Integer.parseInt(System.getenv().getOrDefault("RATE", "200"));
 
     private final String namesrvs, prefix, logFile;
     private final PrintStream log;
@@ -130,6 +130,7 @@ public final class Workload {
         switch (words[0]) {
             case "long-timers": sender("long", 6); break;
             case "beat": beat(); break;
+            case "rate": rate = Integer.parseInt(words[1]); break;
             case "tenants": administer(words[1]).get(); break;
             case "meanwhile": administer(words[1]); break;
             case "rest": rests.execute(() -> rest(Long.parseLong(words[1]))); break;
@@ -227,7 +228,7 @@ public final class Workload {
     private void sender(String kind, int share) {
         new Thread(() -> {
             for (int number = 0; ; ) {
-                long next = System.nanoTime() + TimeUnit.SECONDS.toNanos(200) / share / RATE;
+                long next = System.nanoTime() + TimeUnit.SECONDS.toNanos(200) / share / rate;
                 // Counted before the check, so that pause() cannot miss this send.
                 inFlight.incrementAndGet();
                 if (paused) {
