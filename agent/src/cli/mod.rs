@@ -237,7 +237,11 @@ fn dispatch(arguments: Arguments) -> anyhow::Result<ExitCode> {
     let settings = settings_for(&arguments.command, &config, names)?;
     show_token(&settings);
     obey_switch(&arguments.command, &config);
-    match arguments.command {
+    run_command(arguments.command, settings, config)
+}
+
+fn run_command(command: Command, settings: Settings, config: PathBuf) -> anyhow::Result<ExitCode> {
+    match command {
         Command::Run => finish(run_agent(&config)),
         Command::Init(init) => finish(init.run(settings, &config)),
         Command::Join(join) => finish(join.run(settings, &config)),
