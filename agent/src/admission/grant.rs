@@ -95,7 +95,7 @@ impl Seeker<'_> {
             Consumers::Stay => {}
             Consumers::GoBack(order) => self.order_rewind(order, of_slaves)?,
             Consumers::FollowMaster => {
-                rewind::note(launch).remove()?;
+                rewind::cancel(&launch.directory)?;
                 self.ask_for_users()?;
             }
         }
@@ -123,7 +123,7 @@ impl Seeker<'_> {
     pub(super) fn order_rewind(&self, order: RewindOrder, of_slaves: Option<Offsets>) -> anyhow::Result<()> {
         let has_files = self.facts.instance.broker.as_ref().is_none_or(|broker| !broker.has_tables_in_rocksdb());
         let own = has_files.then(|| delivered::consumed(&self.store.root, self.admission.account).ok()).flatten();
-        Ok(rewind::order(self.launch, order.with(&own.unwrap_or_default(), of_slaves, clock::now()))?)
+        Ok(rewind::order(&self.launch.directory, order.with(&own.unwrap_or_default(), of_slaves, clock::now()))?)
     }
 }
 

@@ -126,7 +126,7 @@ impl<'s> Seeker<'s> {
             Note::Wait(pending) => self.admission.wait(self.name(), &pending)?,
             Note::Resync => drop(self.begin_resync()?),
             Note::Rewind(order) => self.order_rewind(order, None)?,
-            Note::InheritedRewind(order) => rewind::order(self.launch, order)?,
+            Note::InheritedRewind(order) => rewind::order(&self.launch.directory, order)?,
             Note::RewindOfMaster(host, fork) => self.log_on(&host)?.rewind(fork).await?,
         }
         Ok(())

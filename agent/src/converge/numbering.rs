@@ -59,7 +59,7 @@ async fn order(jvm: &Jvm, master: &Instance) -> anyhow::Result<()> {
     warn!(instance = %name, "{name}: its slave has other queues of {topics:?}, so their consumers go back to its own offsets");
     ceilings.retain(|entry, _| entry.split_once('@').is_some_and(|(topic, _)| topics.contains(topic)));
     let end = log.extent().await?.end;
-    Ok(rewind::order(&master.launch, Rewind { ceilings, is_unfenced: true, ..Rewind::to(end, at) })?)
+    Ok(rewind::order(&master.launch.directory, Rewind { ceilings, is_unfenced: true, ..Rewind::to(end, at) })?)
 }
 
 /// Adds the topics that differ to `found`, which keeps them after an error.

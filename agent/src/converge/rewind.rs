@@ -72,17 +72,21 @@ pub(super) async fn run(mut jvm: Jvm) {
         let Ok(has_master_id) = reviewed.map_err(|error| debug!("{}: no look at its epochs: {error}", jvm.name)) else {
             continue;
         };
-        let (name, note) = (&jvm.name, rewind::note(&instance.launch));
+        let (name, home) = (&jvm.name, &instance.launch.directory);
         let follows = !has_master_id && jvm.is_reported(|it| it.role == Role::Slave && it.is_ready());
         if follows && let Err(error) = pins.release(&jvm.broker(instance, TIMEOUT), review.epoch).await {
             debug!(instance = %name, "{name}: its old resets are not ended yet: {error}");
         }
-        let (Ok(Some(order)), Some(store)) = (note.read(), &instance.launch.store) else { continue };
+        let (Some(order), Some(store)) = (rewind::read(home), &instance.launch.store) else { continue };
+        let advance = |next: Option<Rewind>| {
+            rewind::advance(home, &order, next.as_ref())
+                .unwrap_or_else(|error| warn!("{:#}", anyhow::Error::from(error)));
+        };
         let leads = has_master_id && order.is_unfenced || jvm.is_reported(|it| it.role == Role::Master);
         if instance.launch.role == Role::Member && !leads {
             // Another member was elected, and this one takes its offsets.
             if follows {
-                note.remove().unwrap_or_else(|error| warn!("{:#}", anyhow::Error::from(error)));
+                advance(None);
             }
             continue;
         }
@@ -94,15 +98,12 @@ pub(super) async fn run(mut jvm: Jvm) {
         match run.step(&Master { instance, broker, log, resets_itself }, &order).await {
             Ok(()) if !order.is_applied => jvm.inputs.changed.notify_one(),
             Ok(()) => {}
-            Err(_) if run.began.elapsed() >= WINDOW && order.is_applied => {
-                note.remove().unwrap_or_else(|error| warn!("{:#}", anyhow::Error::from(error)));
-            }
+            Err(_) if run.began.elapsed() >= WINDOW && order.is_applied => advance(None),
             Err(error) if order.is_overdue => debug!(instance = %name, "{name}: no rewind yet: {error:#}"),
             // The master is fenced meanwhile, and that must end.
             Err(error) if run.began.elapsed() >= WINDOW => {
                 error!(instance = %name, "{name}: its consumers are not moved back, and may skip messages: {error:#}");
-                let noted = note.write(&Rewind { is_overdue: true, ..order });
-                noted.unwrap_or_else(|error| warn!("{:#}", anyhow::Error::from(error)));
+                advance(Some(Rewind { is_overdue: true, ..order.clone() }));
             }
             Err(error) => warn!(instance = %name, "{name}: cannot move its consumers back yet: {error:#}"),
         }
@@ -176,37 +177,28 @@ impl Run {
             }
         }
         next.forget_moved(&present);
-        let (name, note) = (&master.instance.launch.instance, rewind::note(&master.instance.launch));
+        let (name, home) = (&master.instance.launch.instance, &master.instance.launch.directory);
         if !order.is_applied {
             self.precautions = resets.iter().filter(|it| resets_itself && !it.was_beyond).cloned().collect();
             let (all, beyond) = (resets.len(), resets.iter().filter(|reset| reset.was_beyond).count());
             info!(instance = %name, "{name}: set {all} consumer offsets, {beyond} of them back to the fork at {}", order.fork);
         }
-        match () {
-            // A newer order came meanwhile.
-            () if note.read()?.as_ref() != Some(order) => {}
-            () if order.is_applied && self.began.elapsed() >= WINDOW => {
-                self.precautions
-                    .retain(|it| next.ceilings.get(&it.entry()).is_some_and(|all| all.contains_key(&it.queue)));
-                pins::release_idle(broker, &self.precautions).await?;
-                // That takes time, and a newer order may have come.
-                if note.read()?.as_ref() == Some(order) {
-                    note.remove()?;
-                }
-            }
-            () if next != *order => note.write(&next)?,
-            () => {}
+        let is_over = order.is_applied && self.began.elapsed() >= WINDOW;
+        // A newer order needs the pins.
+        if is_over && rewind::read(home).as_ref() == Some(order) {
+            self.precautions.retain(|it| next.ceilings.get(&it.entry()).is_some_and(|all| all.contains_key(&it.queue)));
+            pins::release_idle(broker, &self.precautions).await?;
         }
-        Ok(())
+        Ok(rewind::advance(home, order, (!is_over).then_some(&next))?)
     }
 
     /// Ends an order that would replay too much, and leaves the rest of it to a person.
     async fn late_step(&mut self, master: &Master<'_>, order: &Rewind, present: &Offsets) -> anyhow::Result<()> {
         let launch = &master.instance.launch;
-        let (name, note) = (&launch.instance, rewind::note(launch));
+        let (name, home) = (&launch.instance, &launch.directory);
         // The log behind the fork may take long to read, and a fence comes too late anyway.
         if order.is_fence() {
-            return Ok(note.write(&Rewind { is_unfenced: true, ..order.clone() })?);
+            return Ok(rewind::advance(home, order, Some(&Rewind { is_unfenced: true, ..order.clone() }))?);
         }
         self.find_forks(master, order.fork, present).await?;
         let (resets, held) = order.late_resets(&master.broker.consumer_offsets().await?, &self.forks);
@@ -218,10 +210,7 @@ impl Run {
         for it in resets {
             is_taken(master.broker.set_offset(&it.group, &it.topic, it.queue, it.offset).await)?;
         }
-        if note.read()?.as_ref() == Some(order) {
-            note.remove()?;
-        }
-        Ok(())
+        Ok(rewind::advance(home, order, None)?)
     }
 
     /// Returns the present offsets that need a reset.

@@ -6,29 +6,56 @@ use rocketmq_agent_domain::{
     desired::launch::Launch,
     vocabulary::{Cause, Role},
 };
-use std::path::Path;
+use std::{
+    path::Path,
+    sync::{Mutex, PoisonError},
+};
 
-/// Returns an instance's note.
-pub fn note(launch: &Launch) -> Note<Rewind> {
-    note_in(&launch.directory)
+/// Orders come from several tasks. A start has a process of its own, but gives its order only while no broker runs.
+static WRITER: Mutex<()> = Mutex::new(());
+
+fn note(home: &Path) -> Note<Rewind> {
+    Note::new(home, "rewind")
 }
 
-pub(super) fn note_in(home: &Path) -> Note<Rewind> {
-    Note::new(home, "rewind")
+/// Returns the order in an instance's folder; `None` also if it cannot be read.
+pub fn read(home: &Path) -> Option<Rewind> {
+    note(home).read().unwrap_or_default()
 }
 
 /// Orders a rewind, in addition to one that has not ended.
 ///
 /// # Errors
 /// The note cannot be written.
-pub fn order(launch: &Launch, rewind: Rewind) -> Result<(), StoreError> {
-    let note = note(launch);
-    note.write(&rewind.after(note.read().unwrap_or_default()))
+pub fn order(home: &Path, rewind: Rewind) -> Result<(), StoreError> {
+    let _turn = WRITER.lock().unwrap_or_else(PoisonError::into_inner);
+    note(home).write(&rewind.after(read(home)))
+}
+
+/// Replaces or ends the order that was `seen`. One that has come since stays.
+///
+/// # Errors
+/// The note cannot be written.
+pub fn advance(home: &Path, seen: &Rewind, next: Option<&Rewind>) -> Result<(), StoreError> {
+    let _turn = WRITER.lock().unwrap_or_else(PoisonError::into_inner);
+    match next {
+        _ if next == Some(seen) || read(home).as_ref() != Some(seen) => Ok(()),
+        Some(next) => note(home).write(next),
+        None => note(home).remove(),
+    }
+}
+
+/// Ends every order of a member that starts as a slave.
+///
+/// # Errors
+/// The note cannot be removed.
+pub fn cancel(home: &Path) -> Result<(), StoreError> {
+    note(home).remove()
 }
 
 /// Returns whether a master's consumers may hold offsets of messages that its log has lost.
 pub fn is_pending(launch: &Launch) -> bool {
-    launch.role != Role::Slave && note(launch).read().is_ok_and(|note| note.is_some_and(|it| it.is_fence()))
+    launch.role != Role::Slave && read(&launch.directory).is_some_and(|it| it.is_fence())
 }
 
 /// Returns the note of a rewind that waits for a person.
@@ -40,5 +67,25 @@ pub fn held(launch: &Launch) -> Note<HeldRewind> {
 pub fn warnings(launch: &Launch) -> impl Iterator<Item = Cause> {
     let held =
         held(launch).read().unwrap_or_default().map(|it| it.warning(&launch.instance, crate::host::clock::in_words));
-    note(launch).read().unwrap_or_default().and_then(|it| it.warning()).into_iter().chain(held)
+    read(&launch.directory).and_then(|it| it.warning()).into_iter().chain(held)
+}
+
+#[cfg(test)]
+#[allow(clippy::unwrap_used)]
+mod tests {
+    use super::*;
+    use rocketmq_agent_domain::vocabulary::Timestamp;
+
+    #[test]
+    fn an_order_outlasts_the_end_of_an_earlier_one() {
+        let (home, first) = (tempfile::tempdir().unwrap(), Rewind::to(900, Timestamp(1)));
+        order(home.path(), first.clone()).unwrap();
+        order(home.path(), Rewind::to(400, Timestamp(2))).unwrap();
+        advance(home.path(), &first, Some(&Rewind { is_overdue: true, ..first.clone() })).unwrap();
+        advance(home.path(), &first, None).unwrap();
+        let both = read(home.path()).unwrap();
+        assert_eq!((both.fork, both.is_fence()), (400, true));
+        advance(home.path(), &both, None).unwrap();
+        assert_eq!(read(home.path()), None);
+    }
 }

@@ -193,7 +193,7 @@ impl Logs {
             newest,
             forks,
             promoted_at: mark::promoted_at(&member.launch),
-            rewind: rewind::note(&member.launch).read().unwrap_or_default().and_then(|order| order.debt()),
+            rewind: rewind::read(&member.launch.directory).and_then(|order| order.debt()),
             is_open,
         })
     }
@@ -273,7 +273,7 @@ impl Logs {
     pub(super) fn rewind(&self, group: &str, from: &HostName, fork: u64) -> Result<(), Refusal> {
         let launch = self.member_as(Role::Master, group, from)?.launch;
         let at = mark::promoted_at(&launch).unwrap_or_else(clock::now);
-        rewind::order(&launch, Rewind::to(fork, at)).map_err(|error| failed(chain(&error)))
+        rewind::order(&launch.directory, Rewind::to(fork, at)).map_err(|error| failed(chain(&error)))
     }
 
     pub(super) fn suspect(&self, group: &str, from: &HostName, at: u64) -> Result<(), Refusal> {
