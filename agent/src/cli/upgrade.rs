@@ -15,11 +15,12 @@ use anyhow::bail;
 use rocketmq_agent_domain::{
     cluster_file::{choices::Restart, release::NamedRelease},
     operations::{
-        step::Edit,
-        upgrade::{stages, trial, unhealthy, unsettled},
+        preview::{Request, first_edit},
+        upgrade::stages,
     },
     register::document::intent::{self, Aim},
     rocketmq::acl::Generation,
+    topology::Topology,
     vocabulary::{BrokerName, Role, Span, Version},
 };
 use std::{process::ExitCode, sync::Arc};
@@ -53,36 +54,23 @@ impl Upgrade {
                 .await;
         };
         let message = self.message.unwrap_or_else(|| format!("RocketMQ {version}"));
-        let (cluster, how) =
+        let (mut cluster, how) =
             (Committed::read(&settings).await?, Planned { message, dry_run: self.dry_run, yes: self.yes });
         let release = NamedRelease { version, source: self.source, sha512: self.sha512 };
         let is_same = cluster.document().upgrade().is_some_and(|it| it.release == release && it.canary == self.canary);
         if let Some(intent) = cluster.running(&format!("upgrade-{version}")).filter(|_| is_same) {
             return cluster.follow(intent, &how).await;
         }
-        cluster.is_free().and_then(|()| cluster.all_answer())?;
         let (document, placement) = (cluster.document(), cluster.document().placement());
-        if let Some(group) = self.canary.as_ref().filter(|group| placement.members(group).next().is_none()) {
-            bail!(text!("there is no broker group {group}", "没有 broker 组 {group}"));
-        }
         let (observe, before) = (self.observe.0.as_secs(), document.text().to_owned());
         let upgrade = intent::Upgrade { release, canary: self.canary, observe, before, failure: None };
+        let request = Request::Upgrade(upgrade.clone());
+        let plan = cluster.plan(&request).await?;
         let stages = stages(&upgrade, placement)?;
         let mut files: Vec<_> =
             stages.iter().map(|stage| cluster.edited(stage.text.clone())).collect::<Result<_, _>>()?;
-        let Some((first, mut last)) = stages.first().zip(files.pop()) else { return Ok(ExitCode::SUCCESS) };
-        // The restarts of an interrupted upgrade are this one's.
-        let (report, continues) = (cluster.report().await?, last.text == document.text());
-        if let Some(cause) = if continues { unhealthy(&report) } else { unsettled(&report) } {
-            let why = cause.what;
-            bail!(text!(
-                "nothing was changed: {why}: see `rocketmq-agent status`",
-                "什么也没有改变：{why}：见 `rocketmq-agent status`"
-            ));
-        }
-        if let Some(why) = downgrade::obstacles(document, &last.topology).await.first() {
-            bail!(text!("nothing was changed: {why}", "没有做任何更改：{why}"));
-        }
+        let Some(mut last) = files.pop() else { return Ok(ExitCode::SUCCESS) };
+        check_stores(&cluster, &last.topology).await?;
         check_accounts(&cluster, &upgrade).await?;
         for (number, stage) in (1..).zip(&stages).filter(|_| stages.len() > 1) {
             say(text!("stage {number}: {}", "第 {number} 阶段：{}", stage.scope.in_words()))?;
@@ -102,21 +90,31 @@ impl Upgrade {
                 master.host
             ))?;
         }
-        let edit = Edit::File(first.text.clone(), Some(trial(&upgrade, placement)));
-        cluster.submit(Aim::Upgrade(upgrade), edit, &how).await
+        if let Some(code) = how.ends_here()? {
+            return Ok(code);
+        }
+        cluster.confirm(&request, &plan, &how).await?;
+        if !how.yes {
+            check_stores(&cluster, &last.topology).await?;
+        }
+        let aim = Aim::Upgrade(upgrade);
+        let edit = first_edit(&aim, cluster.document().placement(), &how.message);
+        cluster.submit(aim, edit, &how.agreed()).await
     }
+}
+
+/// Refuses a release that could not read what is stored.
+async fn check_stores(cluster: &Committed, next: &Topology) -> anyhow::Result<()> {
+    if let Some(why) = downgrade::obstacles(cluster.document(), next).await.first() {
+        bail!(text!("nothing was changed: {why}", "没有做任何更改：{why}"));
+    }
+    Ok(())
 }
 
 /// Refuses the step from ACL 1.0 to 2.0 if it would change anybody's rights.
 async fn check_accounts(cluster: &Committed, upgrade: &intent::Upgrade) -> anyhow::Result<()> {
     let next = Generation::for_version(upgrade.release.version);
     let Some(acl) = cluster.topology()?.acl.filter(|acl| acl.generation != next) else { return Ok(()) };
-    if upgrade.canary.is_some() {
-        bail!(text!(
-            "nothing was changed: the two releases have different access control, and a canary would run without any. Leave out --canary",
-            "没有做任何更改：两个版本的访问控制不同，金丝雀会在没有访问控制的情况下运行。请去掉 --canary"
-        ));
-    }
     if acl.accounts_from.is_some() {
         cluster.survey(Wish::Accounts).await?;
         say(text!(

@@ -12,7 +12,7 @@ use crate::{
     language::Text,
     register::document::{
         Document, Trial,
-        intent::{Aim, Intent, Outcome},
+        intent::{Aim, Intent, Outcome, Upgrade},
     },
     vocabulary::Line,
 };
@@ -49,6 +49,13 @@ pub fn with(document: &Document, name: &str, change: impl FnOnce(&mut Intent)) -
         change(intent);
     }
     intents
+}
+
+/// Returns the commit that turns an upgrade back; `None` for other intents, and for one that goes back already.
+pub fn reversal(document: &Document, intent: &Intent, why: &Text) -> Option<Amendment> {
+    let Aim::Upgrade(upgrade @ Upgrade { failure: None, before, .. }) = &intent.aim else { return None };
+    let intents = with(document, &intent.aim.name(), |it| it.aim = upgrade.going_back(&why.to_string()));
+    Some(Amendment { edit: Edit::File(before.clone(), None), intents, ..ending(document, intent, why) })
 }
 
 /// Returns the commit that ends an intent before its aim. It leaves no fence and no stopped group behind.

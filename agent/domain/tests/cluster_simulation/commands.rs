@@ -1,4 +1,4 @@
-//! What a person's commands submit. The product's `preview` judges those that move masters or clients; the others are a
+//! What a person's commands submit. The product's `preview` judges the operations; the way to the commit is a
 //! model of `agent/src/cli`. Every command dies after its submit, so nothing here follows an operation.
 
 use crate::{
@@ -9,14 +9,14 @@ use crate::{
 use rocketmq_agent_domain::{
     admission::start::Grant,
     cluster_file::release::NamedRelease,
-    health::{drained::late, service::Service},
+    health::service::Service,
     operations::{
         conversion::Shift,
         membership::Operation,
         precedence,
-        preview::{Plan, Request, may_begin},
+        preview::{Plan, Request, end_of_drain, first_edit, may_begin},
         step::Edit,
-        tails, upgrade,
+        tails,
         waiver::{Waived, lost_by_start},
     },
     placement::drained::Drained,
@@ -178,14 +178,16 @@ impl World {
             Command::Replace { host, by } if host == by && terminal.answers(host) => None,
             _ if let Some(request) = self.request(terminal, command) => match self.plan(terminal, &request)? {
                 Plan::Nothing => None,
-                Plan::Intent(aim) => self.intend(terminal, aim, Edit::Nothing),
+                Plan::Intent(aim) => self.intend(terminal, aim.clone(), first_edit(&aim, terminal.placement(), "")),
                 // A person types that the host is switched off.
                 Plan::Commit { operation: Operation::Replace { lost, .. }, .. } if self.hosts[index(&lost)].is_on => {
                     None
                 }
                 Plan::Commit { operation, lost, .. } => self.direct(terminal, operation, lost.as_ref()),
             },
-            Command::Undrain(host) => self.undrain(terminal, host),
+            Command::Undrain(host) => {
+                self.direct(terminal, end_of_drain(host, terminal.placement(), &terminal.report)?, None)
+            }
             Command::Recommission(group) => match terminal.running(&format!("remove-group-{group}")) {
                 Some(intent) => abort(document, intent),
                 None if terminal.running(&format!("start-{group}")).is_some() => None,
@@ -216,24 +218,7 @@ impl World {
 
     /// Returns the intent of a planned operation, and its first edit.
     fn aim(&self, terminal: &Terminal, command: &Command) -> Option<(Aim, Edit)> {
-        let placement = terminal.placement();
         let aim = match command {
-            Command::RemoveGroup { group, leave_unread } => {
-                let retire = Edit::Operation(Operation::Retire { group: group.clone(), why: String::new() });
-                return Some((
-                    Aim::RemoveGroup { group: group.clone(), leave_unread: *leave_unread, is_read: false },
-                    retire,
-                ));
-            }
-            Command::Upgrade { version, canary } => {
-                upgrade::unsettled(&terminal.report).is_none().then_some(())?;
-                let release = NamedRelease { version: *version, source: None, sha512: None };
-                let before = terminal.document().text().to_owned();
-                let it = Upgrade { release, canary: canary.clone(), observe: 20, before, failure: None };
-                let first = upgrade::stages(&it, placement).ok()?.remove(0);
-                let edit = Edit::File(first.text, Some(upgrade::trial(&it, placement)));
-                return Some((Aim::Upgrade(it), edit));
-            }
             Command::Convert(mode) => {
                 let witness = (self.hosts.len() < 3).then(|| ("vm3".parse().unwrap(), "10.0.0.3".parse().unwrap()));
                 let begin = Operation::Convert(Shift::Begin(*mode, witness));
@@ -301,19 +286,14 @@ impl World {
                 Request::Replace { host, by, address, waived: Waived::default() }
             }
             Command::RemoveHost(host) => Request::RemoveHost(host),
+            Command::RemoveGroup { group, leave_unread } => Request::RemoveGroup { group, leave_unread },
+            Command::Upgrade { version, canary } => {
+                let (release, before) =
+                    (NamedRelease { version, source: None, sha512: None }, terminal.document().text().to_owned());
+                Request::Upgrade(Upgrade { release, canary, observe: 20, before, failure: None })
+            }
             _ => return None,
         })
-    }
-
-    fn undrain(&self, terminal: &Terminal, host: &HostName) -> Option<Proposal> {
-        let (placement, report, host) = (terminal.placement(), &terminal.report, host.clone());
-        let drained = placement.drained.get(&host)?;
-        let operation = match report.of_host(&host).is_some_and(|own| late(placement, own, report).is_none()) {
-            true => Operation::Undrain { host },
-            false if drained.is_ending() => return None,
-            false => Operation::Drain { host, drained: drained.ending(), force: true },
-        };
-        self.direct(terminal, operation, None)
     }
 
     fn undrain_alone(&mut self, terminal: &Terminal, host: &HostName) -> bool {
@@ -348,11 +328,8 @@ impl World {
 
 /// Ends an intent. An upgrade goes back first.
 fn abort(document: &Document, intent: &Intent) -> Option<Proposal> {
-    if let Aim::Upgrade(upgrade @ Upgrade { failure: None, before, .. }) = &intent.aim {
-        let back = Aim::Upgrade(Upgrade { failure: Some("aborted".to_owned()), ..upgrade.clone() });
-        let intents = precedence::with(document, &intent.aim.name(), |it| it.aim = back);
-        return Some(Proposal::new(document, Edit::File(before.clone(), None), intents, ""));
-    }
-    let amendment = precedence::ending(document, intent, &"aborted".into());
+    let why = "aborted".into();
+    let amendment =
+        precedence::reversal(document, intent, &why).unwrap_or_else(|| precedence::ending(document, intent, &why));
     Some(Proposal::new(document, amendment.edit, amendment.intents, ""))
 }

@@ -15,12 +15,12 @@ use crate::{
 };
 use anyhow::bail;
 use rocketmq_agent_domain::{
-    health::{drained::late, fence::Fence},
+    health::fence::Fence,
     operations::{
         finding,
         membership::{Operation, OperationError},
         precedence::interruptions,
-        preview::{Plan, Request},
+        preview::{Plan, Request, end_of_drain},
         step::Edit,
     },
     placement::drained::{Drained, NotDrained},
@@ -145,13 +145,7 @@ impl Committed {
                 "多数 config hosts 没有回答：{host} 自行结束维护，等它们回来后再通知它们"
             ))?);
         }
-        let host = host.clone();
-        match report.of_host(&host).is_some_and(|own| late(placement, own, &report).is_none()) {
-            true => self.commit(Operation::Undrain { host }, None, message).await,
-            false if drained.is_ending() => Ok(()),
-            false => {
-                self.commit(Operation::Drain { host, drained: drained.ending(), force: true }, None, message).await
-            }
-        }
+        let Some(operation) = end_of_drain(host, placement, &report) else { return Ok(()) };
+        self.commit(operation, None, message).await
     }
 }

@@ -14,7 +14,7 @@ use crate::{
 use anyhow::{Context, bail};
 use rocketmq_agent_domain::{
     cluster_file::{with_groups, with_host, with_topics_from, without_host},
-    health::{fence::Fence, service::Service},
+    health::fence::Fence,
     language::Text,
     operations::{
         conversion::with_broker_host,
@@ -23,7 +23,6 @@ use rocketmq_agent_domain::{
         preview::Request,
         step::{Amendment, Edit},
     },
-    placement::PlacementError,
     register::{document::intent::Aim, protocol::Protocol},
     vocabulary::BrokerName,
 };
@@ -149,24 +148,6 @@ impl Committed {
             }
             return self.follow(intent, &how).await;
         }
-        if document.placement().conversion.is_some() {
-            return Err(PlacementError::HalfConverted.into());
-        }
-        if document.placement().has_controllers(&group) {
-            all_speak(&self.hosts, Protocol::CONVERSIONS)?;
-        }
-        let retire = Operation::Retire { group: group.clone(), why: how.message.clone() };
-        retire.carried_out(document.text(), &self.topology()?, document.placement())?;
-        say(text!(
-            "{group}: clients send to the other groups, and its brokers stop when its messages are consumed",
-            "{group}：客户端改向其他组发送；它的消息消费完后，它的 broker 停止"
-        ))?;
-        if self.report().await.is_ok_and(|report| Service::of(&report).depends_on(group.as_str())) {
-            say(text!(
-                "warning: no other group takes sends now, so sends fail until one does",
-                "警告：现在没有其他组接收消息，在有组接收之前，发送都会失败"
-            ))?;
-        }
-        self.submit(aim, Edit::Operation(retire), &how).await
+        self.perform(Request::RemoveGroup { group, leave_unread }, how.into()).await
     }
 }

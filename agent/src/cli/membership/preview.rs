@@ -30,14 +30,14 @@ const PATIENCE: Duration = Duration::from_secs(150);
 
 impl Committed {
     /// Prints the preview of a request, and returns its plan.
-    pub(super) async fn plan(&self, request: &Request) -> anyhow::Result<Plan> {
+    pub async fn plan(&self, request: &Request) -> anyhow::Result<Plan> {
         let (plan, placement) = (self.judge(request, &[], say).await?, self.document().placement());
         sole_topics::warn(&self.topology()?, placement, &plan.drains(placement)).await?;
         Ok(plan)
     }
 
     /// Judges a request again, because the cluster may have changed while the question was open.
-    pub(super) async fn confirm(&mut self, request: &Request, plan: &Plan, how: &Planned) -> anyhow::Result<()> {
+    pub async fn confirm(&mut self, request: &Request, plan: &Plan, how: &Planned) -> anyhow::Result<()> {
         if !how.yes {
             self.ask_hosts().await?;
             ensure!(

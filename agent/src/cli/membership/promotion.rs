@@ -16,9 +16,9 @@ use rocketmq_agent_domain::{
     health::{cluster::ClusterReport, report::InstanceReport},
     operations::{
         membership::Operation,
-        preview::{Plan, Request},
+        preview::{Plan, Request, first_edit},
         progress::promotion_runs,
-        step::{Edit, elected_master},
+        step::elected_master,
         waiver::Waived,
     },
     placement::Placement,
@@ -139,7 +139,10 @@ impl Committed {
         }
         let (operation, lost, moves) = match plan {
             Plan::Nothing => return Ok(exit_code::code(exit_code::OK)),
-            Plan::Intent(aim) => return self.submit(aim, Edit::Nothing, &how.planned.agreed()).await,
+            Plan::Intent(aim) => {
+                let edit = first_edit(&aim, self.document().placement(), &how.planned.message);
+                return self.submit(aim, edit, &how.planned.agreed()).await;
+            }
             Plan::Commit { operation, lost, moves } => (operation, lost, moves),
         };
         self.commit(operation, lost.as_ref(), &how.planned.message).await?;

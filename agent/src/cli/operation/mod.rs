@@ -18,12 +18,8 @@ use anyhow::{Context, bail};
 use rocketmq_agent_domain::{
     health::report::{OperationReport, in_words},
     language::Text,
-    operations::{
-        precedence,
-        progress::milestones,
-        step::{Amendment, Edit},
-    },
-    register::document::intent::{Aim, Intent, Outcome, Upgrade},
+    operations::{precedence, progress::milestones, step::Edit},
+    register::document::intent::{Intent, Outcome},
     topology,
     vocabulary::safe_json,
 };
@@ -138,15 +134,14 @@ impl Committed {
         let why = text!("{} aborted it{reason}", "{} 终止了它{reason}", author());
         let mut amendment = precedence::ending(&document, &intent, &why);
         let mut effect = text!("{name} ends, and its finished steps stay", "{name} 会结束，已完成的步骤保留");
-        if let Aim::Upgrade(upgrade @ Upgrade { failure: None, before, .. }) = &intent.aim
+        if let Some(reversal) = precedence::reversal(&document, &intent, &why)
+            && let Edit::File(before, _) = &reversal.edit
             && let Ok(topology) = topology::read_with(before, &document.placement().addresses)
         {
             effect = match downgrade::obstacles(&document, &topology).await.first() {
                 Some(obstacle) => text!("the new release stays: {obstacle}", "新版本保留：{obstacle}"),
                 None => {
-                    let intents =
-                        precedence::with(&document, &name, |it| it.aim = upgrade.going_back(&why.to_string()));
-                    amendment = Amendment { edit: Edit::File(before.clone(), None), intents, ..amendment };
+                    amendment = reversal;
                     text!("all hosts roll back to the previous release", "恢复之前的版本")
                 }
             };

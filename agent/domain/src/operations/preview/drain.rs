@@ -4,13 +4,24 @@ use super::{Draft, Halt, Plan, is_free};
 use crate::{
     cluster_file::choices::SyncPolicy,
     health::{
-        drained::can_stand_in,
+        cluster::ClusterReport,
+        drained::{can_stand_in, late},
         report::{HostView, InstanceReport},
     },
     operations::{membership::Operation, waiver::Waived},
-    placement::{MASTER_ID, drained::Drained},
+    placement::{MASTER_ID, Placement, drained::Drained},
     vocabulary::{HostName, Role},
 };
+
+/// Returns the commit of `host undrain`, if it needs one. A host that is behind ends its drain itself, once it is in sync.
+pub fn end_of_drain(host: &HostName, placement: &Placement, report: &ClusterReport) -> Option<Operation> {
+    let (drained, host) = (placement.drained.get(host)?, host.clone());
+    match report.of_host(&host).is_some_and(|own| late(placement, own, report).is_none()) {
+        true => Some(Operation::Undrain { host }),
+        false if drained.is_ending() => None,
+        false => Some(Operation::Drain { host, drained: drained.ending(), force: true }),
+    }
+}
 
 impl Draft<'_> {
     pub(super) fn drain(

@@ -3,11 +3,14 @@
 //!
 //! The command prints a preview. When the person has agreed, it takes another one, and commits only the same plan.
 
+mod contents;
 mod drain;
 mod heirs;
 mod planned;
 mod promotion;
 
+pub use contents::first_edit;
+pub use drain::end_of_drain;
 pub use heirs::LifeSigns;
 
 use super::{
@@ -22,7 +25,7 @@ use crate::{
     register::{
         document::{
             Document,
-            intent::{Aim, Move},
+            intent::{Aim, Move, Upgrade},
         },
         protocol::Protocol,
     },
@@ -40,6 +43,8 @@ pub enum Request {
     RemoveHost(HostName),
     Drain { host: HostName, drained: Drained, force: bool, accepts_outage: bool },
     Convert(Mode),
+    RemoveGroup { group: BrokerName, leave_unread: bool },
+    Upgrade(Upgrade),
 }
 
 #[derive(Debug, Clone, Copy)]
@@ -161,6 +166,8 @@ pub fn preview(request: &Request, facts: Facts<'_>) -> Preview {
         Request::RemoveHost(host) => draft.remove_host(host),
         Request::Drain { host, drained, force, accepts_outage } => draft.drain(host, drained, *force, *accepts_outage),
         Request::Convert(mode) => draft.convert(*mode),
+        Request::RemoveGroup { group, leave_unread } => draft.remove_group(group, *leave_unread),
+        Request::Upgrade(upgrade) => draft.upgrade(upgrade),
     };
     Preview { lines: draft.lines, outcome }
 }
@@ -211,6 +218,13 @@ impl Draft<'_> {
 
     fn answers(&self, host: &HostName) -> bool {
         self.facts.agents.contains_key(host)
+    }
+
+    fn all_answer(&self) -> Result<(), Text> {
+        let Some(silent) = self.facts.topology.hosts.iter().map(|it| &it.name).find(|host| !self.answers(host)) else {
+            return Ok(());
+        };
+        Err(text!("nothing was changed: {silent} does not answer", "没有做任何更改：{silent} 没有回答"))
     }
 
     fn after(&self, operation: &Operation) -> Result<Placement, Halt> {

@@ -81,11 +81,7 @@ impl Draft<'_> {
             self.say(text!("no host has more than its share of the masters", "没有主机的主节点多于它应有的份额"));
             return Ok(Plan::Nothing);
         }
-        if let Some(silent) = self.facts.topology.hosts.iter().map(|it| &it.name).find(|host| !self.answers(host)) {
-            return Err(
-                text!("nothing was changed: {silent} does not answer", "没有做任何更改：{silent} 没有回答").into()
-            );
-        }
+        self.all_answer()?;
         self.move_masters(Aim::Rebalance(moves))
     }
 

@@ -1,9 +1,13 @@
 //! Tests previews on the same cluster.
 
 use super::*;
-use crate::operations::{
-    preview::{Answers, Count, Facts, Halt, LifeSigns, Plan, Preview, Request, preview},
-    waiver::Waived,
+use crate::{
+    cluster_file::release::NamedRelease,
+    operations::{
+        preview::{Answers, Count, Facts, Halt, LifeSigns, Plan, Preview, Request, preview},
+        waiver::Waived,
+    },
+    register::document::intent::Upgrade,
 };
 
 fn idle() -> Scene {
@@ -80,4 +84,19 @@ fn a_master_that_anybody_still_sees_is_not_lost() {
     assert!(matches!(outcome(LifeSigns { feeds_slave: true, ..none() }), Err(Halt::Doubt { .. })));
     assert!(matches!(outcome(LifeSigns { listed_by: Some("n".into()), ..none() }), Err(Halt::Doubt { .. })));
     assert!(matches!(outcome(none()), Ok(Plan::Commit { lost: Some(_), .. })));
+}
+
+#[test]
+fn an_upgrade_is_refused_once_a_broker_is_ill_or_a_host_silent() {
+    let mut scene = idle();
+    let release = NamedRelease { version: "5.5.1".parse().unwrap(), source: None, sha512: None };
+    let before = scene.document.text().to_owned();
+    let request = Request::Upgrade(Upgrade { release, canary: None, observe: 5, before, failure: None });
+    let outcome = |scene: &Scene| previewed(scene, &request, None, &LifeSigns::default()).outcome;
+    assert!(matches!(outcome(&scene), Ok(Plan::Intent(Aim::Upgrade(_)))));
+    scene.hosts[1].unknown_since = Some(scene.now);
+    assert!(matches!(outcome(&scene), Err(Halt::Refusal(_))));
+    scene.hosts[1].unknown_since = None;
+    scene.instance(1, "broker-b").state = State::NotReady;
+    assert!(matches!(outcome(&scene), Err(Halt::Refusal(_))));
 }
