@@ -18,8 +18,8 @@ from pathlib import Path
 ROOT = Path(__file__).resolve().parents[2]
 COPY = ROOT / "target/mutants"
 SOURCE = Path("agent/domain/src")
-BATCH = 40
-STORIES = ["second_faults", "operations_and_faults"]
+BATCH = 120
+STORIES = ["second_faults", "store_faults", "takeovers", "operations_and_faults"]
 SWITCH = """
 fn is_mutant(name: &str) -> bool {
     static NAME: std::sync::OnceLock<String> = std::sync::OnceLock::new();
@@ -68,7 +68,8 @@ def faults(command, **variables):
 
 
 def is_found(program, name, seeds):
-    for first, story in [(1, "rare_sequences"), *product(range(1, seeds, BATCH), STORIES)]:
+    runs = list(product(range(1, seeds, BATCH), STORIES))
+    for first, story in [*runs[:3], (1, "rare_sequences"), *runs[3:]]:
         command = [program, story]
         for seed, rule in faults(command, MUTANT=name, FIRST_SEED=str(first), SEEDS=str(BATCH)):
             if subprocess.run(command, env={"SEED": seed}, capture_output=True).returncode == 0:

@@ -72,6 +72,7 @@ impl Seeker<'_> {
             Question::Branch(host, range, time) => {
                 Answer::Branch(lost_branch(&self.log, self.log_on(&host)?, range, time).await?)
             }
+            Question::FirstAfter(time) => Answer::Offset(self.log.first_after(time).await?),
             Question::Group => Answer::Group(self.group().await?),
             Question::Epochs(host) => Answer::Epochs(self.channel(&host)?.broker.epochs().await?.0),
         })

@@ -8,6 +8,7 @@ mod due;
 mod oddities;
 pub mod past;
 pub mod queues;
+mod returns;
 mod rewinds;
 mod tables;
 
@@ -129,6 +130,12 @@ pub fn suites() -> Vec<Suite<Lab>> {
             oddities::a_placeholder_shifts_no_queue_of_a_new_copy,
             oddities::a_lost_branch_arrives_although_its_fork_has_expired,
             oddities::a_slave_counts_again_under_full_load,
+        ),
+        suite!(
+            "returns",
+            readme("5.5.0"),
+            returns::an_emptied_slave_is_stale_while_its_master_is_lost,
+            returns::what_an_old_master_acknowledges_behind_the_retention_is_delivered_again,
         ),
         suite!("late-agent", readme("5.5.0"), rewinds::an_agent_that_starts_late_replays_nothing_unasked),
     ]

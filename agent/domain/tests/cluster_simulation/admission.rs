@@ -1,10 +1,10 @@
 //! Seeks the permit of a broker with the product's own `step`, and writes down its grant.
 
 use crate::{
-    broker::{MESSAGE, Store},
     register::Goal,
     requests::Seeker,
-    world::World,
+    store::{MESSAGE, Store, table},
+    world::{World, index},
 };
 use rocketmq_agent_domain::{
     admission::{
@@ -27,13 +27,15 @@ pub struct Search {
     attempt: Option<(Rc<Goal>, Rc<Desired>)>,
 }
 
+/// Returns up to where two logs are equal, in the part that both still have.
 pub fn common(one: &Store, other: &Store) -> usize {
-    one.log.iter().zip(&other.log).take_while(|(one, other)| one == other).count()
+    let start = one.start.max(other.start).min(one.log.len()).min(other.log.len());
+    start + one.log[start..].iter().zip(&other.log[start..]).take_while(|(one, other)| one == other).count()
 }
 
 /// Returns the first fork behind which a slave has another branch than its master, which may be running.
 pub fn departure(forks: &[u64], (master, running): (&Store, bool), slave: &Store) -> Option<usize> {
-    let extent = Extent { min: Some(0), end: master.end(), running, ..Extent::default() };
+    let extent = Extent { min: master.min(), end: master.end(), running, ..Extent::default() };
     let differs = |fork: &&u64| match branch::tail(**fork, &extent, slave.end()) {
         Tail::Harmless => false,
         Tail::OtherBranch => true,
@@ -54,7 +56,7 @@ impl World {
         let unit = self.unit(at, name)?;
         Some(Extent {
             role: instance.launch.role,
-            min: Some(0),
+            min: unit.store.min(),
             end: unit.store.end(),
             file_size: 1 << 30,
             running: unit.process.is_some(),
@@ -91,6 +93,9 @@ impl World {
             match step(&facts, &mut memory) {
                 Step::Request(request) if !has_waited && self.takes_time(&request) => break Some(read.clone()),
                 Step::Request(request) => {
+                    if request == Request::Ask(Question::Log) && instance.launch.role == Role::Master {
+                        self.spring_ambush(at, name);
+                    }
                     memory.answer(self.serve(&Seeker::new(at, facts), request));
                     continue;
                 }
@@ -104,6 +109,17 @@ impl World {
             break None;
         };
         self.unit_mut(at, name).search = Search { memory, attempt };
+    }
+
+    fn spring_ambush(&mut self, at: usize, name: &str) {
+        match self.ambush.take() {
+            Some((0, lost)) => {
+                let store = &mut self.unit_mut(at, name).store;
+                store.cut(store.log.len().saturating_sub(lost));
+                self.event(at, "store cut under a start");
+            }
+            ambush => self.ambush = ambush.map(|(looks, lost)| (looks - 1, lost)),
+        }
     }
 
     fn takes_time(&self, request: &Request) -> bool {
@@ -122,7 +138,7 @@ impl World {
     }
 
     pub fn grant(&mut self, at: usize, name: &str, role: Role, grant: Grant) {
-        let Grant { grounds, consumers, unheard, joins, end, .. } = grant;
+        let Grant { partner, grounds, consumers, unheard, joins, end } = grant;
         let (clock, is_master, words) = (self.clock(at), role == Role::Master, format!("{grounds:?}"));
         self.note(at, format_args!("{name} may start: {words}"));
         self.count(&format!("permit {}", words.split([' ', '(']).next().unwrap()));
@@ -133,6 +149,12 @@ impl World {
             self.violate(format!("{name} starts on silence although it is known to lack messages"));
         } else if is_master && store.end() + 1 < store.reached && joins.is_none() && grounds != Grounds::LossAccepted {
             self.violate(format!("{name} starts on an older store, and nobody was asked"));
+        }
+        // A master of a later timeline does not wait for the one that it has replaced.
+        let (other, timeline) = (index(&partner), self.hosts[at].units[name].store.timeline());
+        let is_rival = self.unit(other, name).is_some_and(|it| it.is_master() && it.store.timeline() >= timeline);
+        if is_master && grounds != Grounds::LossAccepted && is_rival && self.reaches(at, other) {
+            self.violate(format!("{name} may start beside a master that it can reach"));
         }
         let unit = self.unit_mut(at, name);
         let store = &mut unit.store;
@@ -155,7 +177,7 @@ impl World {
 
 impl Store {
     pub fn go_back(&mut self, order: RewindOrder, now: Timestamp) {
-        self.order(order.with(&[("T@g".to_owned(), [(0, self.offset as i64)].into())].into(), None, now));
+        self.order(order.with(&table(self.offsets), None, now));
     }
 
     pub fn order(&mut self, order: Rewind) {

@@ -164,13 +164,11 @@ impl World {
     }
 
     fn answer(&self, at: usize, question: &Question) -> Option<Text> {
-        let Question::Unread(group) = question else { return None };
-        let master = index(self.hosts[at].held.document().placement().master(group)?);
-        if self.ask(at, master, group.as_str()).is_none() {
-            return Some("its messages cannot be counted".into());
+        match question {
+            Question::Unread(group) => self.unread(at, group, None),
+            Question::Missing((group, heir)) => self.unread(at, group, Some(heir)),
+            _ => None,
         }
-        let read = self.clients.cursors.get(group.as_str()).map_or(0, |cursor| cursor.offset);
-        (read < self.hosts[master].units[group.as_str()].store.log.len()).then(|| "it has unread messages".into())
     }
 
     fn obey(&mut self, at: usize, order: &Order, operation: &Running) {

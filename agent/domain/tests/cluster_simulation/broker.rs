@@ -1,85 +1,25 @@
-//! A model of RocketMQ under systemd: stores with a page cache, processes, and replication by offset. As in RocketMQ, a
+//! A model of RocketMQ under systemd: processes, and replication by offset. As in RocketMQ, a
 //! slave continues at its own end, whatever its log holds.
 
 use crate::{
     admission::Search,
     elections::Quorum,
+    store::{FILE, Store},
     world::{TICK, World, index},
 };
 use rocketmq_agent_domain::{
-    admission::{Grounds, branch::Branches, rewind::Rewind},
+    admission::Grounds,
     desired::Instance,
-    health::{
-        fence::{self, Fences},
-        permission::FenceNote,
-    },
-    placement::timeline::FIRST,
+    health::fence::{self, Fences},
     rocketmq::flush::Flush,
-    vocabulary::{Cause, Role, Timestamp, Version},
+    vocabulary::{Cause, Role, Version},
 };
 use std::time::Duration;
 
-/// The length of every message, in bytes.
-pub const MESSAGE: u64 = 64 << 10;
 /// The most messages that a slave fetches at once.
 const BATCH: usize = 40;
 /// A master counts a slave only after its first heartbeat.
 const HEARTBEAT: Duration = Duration::from_secs(5);
-
-/// A commit log, and the agent's notes beside it.
-#[derive(Clone, Default)]
-pub struct Store {
-    /// The numbers of its messages.
-    pub log: Vec<usize>,
-    /// How many of them are on the disk.
-    pub flushed: usize,
-    /// How many of them the next flush writes.
-    dirty: usize,
-    pub is_unclean: bool,
-    /// How far the agent knows that a master's log once reached.
-    pub reached: u64,
-    /// The timeline that it has joined, unless that is the first.
-    pub joined: Option<u64>,
-    /// Its id among the controllers.
-    pub id: Option<u64>,
-    pub in_sync_at: Option<Timestamp>,
-    pub promoted_at: Option<Timestamp>,
-    /// It was promoted, and has taken no sends since.
-    pub is_promoted: bool,
-    pub branches: Branches,
-    /// The note that the agent fences it.
-    pub taken: Option<FenceNote>,
-    pub rewind: Option<Rewind>,
-    /// The consumer's offset, as it last committed it to this master or was set by it.
-    pub offset: usize,
-    /// Why the other member is known to have more.
-    pub lacks: Option<Cause>,
-    /// Messages of a lost branch that are kept and named.
-    pub aside: Vec<usize>,
-    /// Messages of a lost branch that the agent sends again.
-    pub resend: Vec<usize>,
-}
-
-impl Store {
-    pub fn timeline(&self) -> u64 {
-        self.joined.unwrap_or(FIRST)
-    }
-
-    pub fn end(&self) -> u64 {
-        self.log.len() as u64 * MESSAGE
-    }
-
-    pub fn flush(&mut self) {
-        (self.flushed, self.dirty) = (self.log.len(), self.log.len());
-    }
-
-    /// Cuts the log, and returns its tail.
-    pub fn cut(&mut self, length: usize) -> Vec<usize> {
-        let tail = self.log.split_off(length.min(self.log.len()));
-        self.flush();
-        tail
-    }
-}
 
 #[derive(Clone)]
 pub struct Process {
@@ -281,19 +221,16 @@ impl World {
     }
 
     pub fn fetch(&mut self, slave: usize, master: usize, group: &str) {
-        let from = self.hosts[slave].units[group].store.log.len();
-        let batch: Vec<usize> = self.hosts[master].units[group]
-            .store
-            .log
-            .iter()
-            .skip(from)
-            .take(if self.has_slow_slaves { 0 } else { BATCH })
-            .copied()
-            .collect();
-        let offset = self.hosts[master].units[group].store.offset;
-        let store = &mut self.unit_mut(slave, group).store;
-        store.log.extend(batch);
-        store.offset = offset;
+        let Ok([slave, master]) = self.hosts.get_disjoint_mut([slave, master]) else { return };
+        let (own, master) = (&mut slave.units.get_mut(group).unwrap().store, &master.units[group].store);
+        // A slave without a file gets only the last one.
+        if own.log.is_empty() && (own.is_emptied || master.start > 0) {
+            own.begin(master.log[..master.log.len().saturating_sub(1) / FILE * FILE].to_vec());
+        }
+        if !self.has_slow_slaves && own.log.len() >= master.start {
+            own.log.extend(master.log.iter().skip(own.log.len()).take(BATCH));
+        }
+        own.offsets = master.offsets;
     }
 
     /// Returns the host of a slave that the master on this host counts.

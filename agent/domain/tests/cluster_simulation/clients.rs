@@ -1,8 +1,10 @@
-//! A model of two producers and a consumer, and the rules about their messages. A group has one queue. Clients reach
+//! A model of two producers and a consumer, and the rules about their messages. Clients reach
 //! every host that has power, and a producer never retries: each attempt counts.
 
 use crate::{
-    broker::{Process, Store, Unit},
+    admission::common,
+    broker::{Process, Unit},
+    store::{Position, QUEUES, Store, entries},
     world::{Checked, World},
 };
 use rocketmq_agent_domain::{health::fence::SETTLES, rocketmq::flush::Flush, vocabulary::Timestamp};
@@ -19,11 +21,12 @@ pub struct Message {
     pub group: String,
     /// By its master's clock.
     pub stored_at: Timestamp,
+    pub sent_at: Duration,
     pub is_acknowledged: bool,
     /// No slave had it when it was acknowledged.
     pub is_alone: bool,
     pub is_delivered: bool,
-    /// A person gave it up with a flag, or its disk is destroyed.
+    /// A person gave it up with a flag, its disk is destroyed, or it is older than the retention.
     pub is_waived: bool,
 }
 
@@ -40,15 +43,43 @@ struct Producer {
     next_look: Duration,
 }
 
-/// The consumer's place in one queue.
+/// The consumer's place in the queues of one group.
 #[derive(Clone, Default)]
 pub struct Cursor {
-    pub offset: usize,
+    pub offsets: Position,
     /// It never goes back to a member of an earlier timeline.
     timeline: u64,
-    last: Option<usize>,
+    last: [Option<usize>; QUEUES],
     /// The process whose log was checked for skipped messages, and how far.
     checked: (u32, usize),
+}
+
+impl Cursor {
+    /// Returns whether a slave has its last messages, and has deleted none of the next ones.
+    fn fits(&self, slave: &Store) -> bool {
+        let mut last = [None; QUEUES];
+        for (number, queue, _) in entries(&slave.log).filter(|(_, queue, offset)| offset + 1 == self.offsets[*queue]) {
+            last[queue] = Some(number);
+        }
+        last == self.last && slave.position(slave.start).iter().zip(self.offsets).all(|(first, next)| *first <= next)
+    }
+
+    /// Reads a log whose first `start` messages have expired. `notices`: it sees that it is beyond the end of a queue.
+    fn read(&mut self, log: &[usize], start: usize, messages: &mut [Message], notices: impl FnOnce() -> bool) {
+        let (mut ends, mut last) = (Position::default(), [None; QUEUES]);
+        for (place, (number, queue, offset)) in entries(log).enumerate() {
+            (ends[queue], last[queue]) = (offset + 1, Some(number));
+            if place >= start && offset >= self.offsets[queue] {
+                messages[number].is_delivered = true;
+            }
+        }
+        let goes_back = (0..QUEUES).any(|queue| self.offsets[queue] > ends[queue]) && notices();
+        for queue in 0..QUEUES {
+            if goes_back || self.offsets[queue] <= ends[queue] {
+                (self.offsets[queue], self.last[queue]) = (ends[queue], last[queue]);
+            }
+        }
+    }
 }
 
 #[derive(Clone, Default)]
@@ -93,6 +124,7 @@ impl World {
             self.clients.messages.push(Message {
                 group: group.clone(),
                 stored_at: self.clock(at),
+                sent_at: self.now,
                 ..Message::default()
             });
             match self.put(at, &group, self.clients.messages.len() - 1) {
@@ -136,9 +168,10 @@ impl World {
         if waits && copy.is_none() {
             return Err("waits for its slave in vain");
         }
-        let log = |at: usize| &self.hosts[at].units[group].store.log;
+        let store = |at: usize| &self.hosts[at].units[group].store;
         // A slave of another branch is cut at the fork later, so its copy does not count.
-        let is_alone = copy != Some(number) || follower.is_some_and(|slave| !log(slave).starts_with(log(at)));
+        let is_alone =
+            copy != Some(number) || follower.is_some_and(|slave| common(store(slave), store(at)) <= position);
         let name = self.hosts[at].name.clone();
         self.check_majority(at, group, is_alone);
         let message = &mut self.clients.messages[number];
@@ -168,8 +201,7 @@ impl World {
     fn source(&self, group: &str, cursor: &Cursor) -> Option<usize> {
         let members = (0..self.hosts.len()).filter_map(|at| Some((at, self.unit(at, group)?)));
         let members = members.filter(|(_, it)| it.answering().is_some() && it.store.timeline() >= cursor.timeline);
-        let has_last = |log: &[usize]| cursor.offset.checked_sub(1).and_then(|at| log.get(at).copied()) == cursor.last;
-        let members = members.filter(|(_, it)| it.is_master() || has_last(&it.store.log));
+        let members = members.filter(|(_, it)| it.is_master() || cursor.fits(&it.store));
         // Of the members that the controllers elect, the model asks only the newest master.
         let epoch = |unit: &Unit| unit.answering().and_then(|it| it.epoch);
         let members =
@@ -203,7 +235,8 @@ impl World {
             if epoch.is_some() && !quorum.is_fixed {
                 log = &log[..log.iter().rposition(|number| messages[*number].is_acknowledged).map_or(0, |at| at + 1)];
             }
-            log.iter().skip(cursor.offset).for_each(|number| messages[*number].is_delivered = true);
+            // A consumer takes up to 30 s to notice that it is beyond the end of a queue.
+            cursor.read(log, unit.store.start, messages, || self.random.u8(0..8) == 0);
             let from = if cursor.checked.0 == *pid { cursor.checked.1 } else { 0 };
             let is_final = unit.is_master()
                 && unit.store.rewind.is_none()
@@ -211,13 +244,9 @@ impl World {
                 && !self.elections.get(group).is_some_and(|it| epoch.is_some() && it.fork.is_some());
             let skipped = log.iter().skip(from).find(|number| is_final && messages[**number].is_owed()).copied();
             cursor.checked = (*pid, if is_final { log.len() } else { from });
-            // A consumer takes up to 30 s to notice that it is beyond the end of a queue.
-            if cursor.offset <= log.len() || self.random.u8(0..8) == 0 {
-                (cursor.offset, cursor.last) = (log.len(), log.last().copied());
-            }
             cursor.timeline = unit.store.timeline();
             if is_final {
-                self.unit_mut(at, group).store.offset = cursor.offset;
+                self.unit_mut(at, group).store.offsets = cursor.offsets;
             }
             self.clients.cursors.insert(group.to_owned(), cursor);
             if let Some(number) = skipped {
@@ -236,7 +265,7 @@ impl World {
     fn stored(&self, counts: impl Fn(usize) -> bool) -> BTreeSet<usize> {
         let hosts = self.hosts.iter().enumerate().filter(|(at, _)| counts(*at));
         let stores = hosts.flat_map(|(_, host)| host.units.values()).map(|unit| &unit.store);
-        stores.flat_map(|store| store.log.iter().chain(&store.aside).chain(&store.resend)).copied().collect()
+        stores.flat_map(|store| store.messages().iter().chain(&store.aside).chain(&store.resend)).copied().collect()
     }
 
     /// Rule 1: some host has every acknowledged message, unless the consumer has it.
@@ -258,7 +287,8 @@ impl World {
 
     /// Gives up the messages of a group that the member on `heir` lacks; all of them without an heir.
     pub fn waive_group(&mut self, group: &str, heir: Option<usize>) {
-        let kept = heir.and_then(|at| self.unit(at, group)).map(|unit| unit.store.log.clone()).unwrap_or_default();
+        let kept =
+            heir.and_then(|at| self.unit(at, group)).map(|unit| unit.store.messages().to_vec()).unwrap_or_default();
         for number in self.owed(Some(group)).filter(|number| !kept.contains(number)).collect::<Vec<_>>() {
             self.clients.messages[number].is_waived = true;
         }

@@ -2,16 +2,12 @@
 //! judgement in a report. The glue is a model of `converge/broker.rs` and `reconcile/members.rs`.
 
 use crate::{
-    broker::MESSAGE,
     probe::process_state,
+    store::{MESSAGE, table},
     world::{World, index},
 };
 use rocketmq_agent_domain::{
-    admission::{
-        offsets::Offsets,
-        rewind::QueueForks,
-        running::{self, BranchStep, EndWatch},
-    },
+    admission::running::{self, BranchStep, EndWatch},
     desired::Instance,
     health::{
         self,
@@ -73,10 +69,12 @@ impl World {
                 self.rewind(at, name);
                 self.compare_running(at, instance);
                 self.resend(at, instance);
-                let (now, store) = (self.now, &mut self.unit_mut(at, name).store);
-                store.reached = store.reached.max(gate.ends.see(pid, store.end(), now).unwrap_or_default());
+                self.watch_end(at, name, &mut gate);
             }
-            Some(ServiceFacts::Broker(_)) => self.resend(at, instance),
+            Some(ServiceFacts::Broker(facts)) => {
+                self.resend(at, instance);
+                self.follow_retention(at, name, facts);
+            }
             _ => gate.memory.observe_silence(|| self.hosts[at].units[name].file.clone()),
         }
         let file: Fences = fence::reasons(instance, self.fences(at, instance), gate.fencing.process.for_file());
@@ -118,6 +116,23 @@ impl World {
             self.keep_apart(at, name.as_str(), report.role, cause);
         }
         report
+    }
+
+    fn watch_end(&mut self, at: usize, name: &str, gate: &mut Gate) {
+        let (now, unit) = (self.now, self.unit_mut(at, name));
+        let store = &mut unit.store;
+        if running::has_shrunk(Role::Master, store.end(), store.reached) {
+            return unit.revoke(now);
+        }
+        store.reached = store.reached.max(gate.ends.see(gate.pid, store.end(), now).unwrap_or_default());
+    }
+
+    fn follow_retention(&mut self, at: usize, name: &str, facts: &BrokerFacts) {
+        let start = facts.pairs.first().and_then(|pair| pair.partner.known()?.min_offset).unwrap_or_default();
+        let (now, unit) = (self.now, self.unit_mut(at, name));
+        if running::has_gap(unit.store.end(), start) {
+            unit.revoke(now);
+        }
     }
 
     fn keep_apart(&mut self, at: usize, name: &str, role: Role, cause: &Cause) {
@@ -220,11 +235,9 @@ impl World {
     fn rewind(&mut self, at: usize, group: &str) {
         let Some(order) = self.unit_mut(at, group).store.rewind.take() else { return };
         let cursor = self.clients.cursors.entry(group.to_owned()).or_default();
-        let present = Offsets::from([("T@g".to_owned(), [(0, cursor.offset as i64)].into())]);
-        let forks = QueueForks::from([(("T".to_owned(), 0), (order.fork / MESSAGE) as i64)]);
-        let resets = order.resets(&present, &forks);
-        resets.iter().for_each(|reset| cursor.offset = reset.offset as usize);
-        self.unit_mut(at, group).store.offset = cursor.offset;
+        let resets = order.resets(&table(cursor.offsets), &self.hosts[at].units[group].store.forks(order.fork));
+        resets.iter().for_each(|reset| cursor.offsets[reset.queue as usize] = reset.offset as usize);
+        self.unit_mut(at, group).store.offsets = cursor.offsets;
         if resets.iter().any(|reset| reset.was_beyond) {
             self.event(at, "consumer rewound");
         }

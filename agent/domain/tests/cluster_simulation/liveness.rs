@@ -2,6 +2,7 @@
 //! a finding choose a command, and it counts only if the advice has the command's words.
 
 use crate::{
+    admission::common,
     commands::{Command, Order},
     world::{Checked, World, index},
 };
@@ -37,12 +38,16 @@ fn remedy(point: &Point) -> Option<(Option<HostName>, Command)> {
             None => ("rocketmq-agent confirm", Command::Confirm),
         },
         "group-leaves" => ("group recommission", Command::Recommission(group()?)),
-        "master-unreachable" => ("group promote", Command::Promote { group: group()?, accept_stale: false }),
+        "master-unreachable" | "master-empty" => {
+            ("group promote", Command::Promote { group: group()?, accept_stale: false })
+        }
         "waits-for-new-master" => ("group promote", Command::Promote { group: group()?, accept_stale: true }),
         "waits-for-election" => ("group promote", Command::Promote { group: group()?, accept_stale: false }),
         "half-converted" => ("cluster convert controller", Command::Convert(Mode::Controller)),
         "stopped-by-hand" => ("rocketmq-agent start", order(Order::Start)?),
-        "waits-for-old-master" | "waits-for-slave" | "master-behind" => ("--accept-loss", order(Order::AcceptLoss)?),
+        "waits-for-old-master" | "waits-for-slave" | "master-behind" | "store-older" => {
+            ("--accept-loss", order(Order::AcceptLoss)?)
+        }
         "waits-for-majority" => ("--admit", order(Order::Admit)?),
         "only-master" => ("--now", order(Order::RestartNow)?),
         _ => return None,
@@ -66,7 +71,7 @@ impl World {
         found.map(|(at, own)| explain::cluster(&self.cluster_report(at, &own))).unwrap_or_default()
     }
 
-    fn remedies(&mut self) -> Vec<(usize, Command)> {
+    pub fn remedies(&mut self) -> Vec<(usize, Command)> {
         let (mut all, own) = (Vec::new(), self.members().into_iter().find(|at| self.hosts[*at].has_agent));
         let points = self.explain();
         for (host, command) in points.iter().filter_map(remedy).chain(points.iter().flat_map(promotions)) {
@@ -103,7 +108,10 @@ impl World {
             let store = |host| self.unit(index(host), group.as_str()).map(|unit| &unit.store);
             let stores: Option<Vec<_>> = placement.members(group).map(|seat| store(&seat.host)).collect();
             self.clients.streaks.contains_key(group.as_str())
-                && stores.is_some_and(|all| all.iter().all(|it| it.log == all[0].log && it.resend.is_empty()))
+                && stores.is_some_and(|all| {
+                    all.iter()
+                        .all(|it| common(it, all[0]) == it.log.len().max(all[0].log.len()) && it.resend.is_empty())
+                })
         };
         document.intents().next().is_none()
             && document.trial().is_none()

@@ -16,9 +16,13 @@ mod liveness;
 mod probe;
 mod register;
 mod requests;
+mod retention;
 mod rollbacks;
 mod schedule;
 mod second_faults;
+mod store;
+mod store_faults;
+mod takeovers;
 mod terminal;
 mod world;
 
@@ -137,17 +141,37 @@ fn conversions_and_faults_lose_no_message_and_leave_no_dead_end() {
 }
 
 #[test]
-fn second_faults_make_no_empty_or_second_master_and_leave_no_dead_end() {
+fn second_faults_lose_no_message_and_leave_no_dead_end() {
+    let expected = ["repair interrupted", "branch left", "fence CutOff", "clock set back in a turn"];
+    check((schedule::cluster, second_faults::play), 4, &expected);
+}
+
+#[test]
+fn takeovers_make_no_second_master_and_leave_no_tail_behind() {
+    check(
+        (schedule::cluster, takeovers::play),
+        4,
+        &["lost master promoted", "consumer rewound", "replace done", "host remove done"],
+    );
+}
+
+#[test]
+fn store_faults_make_no_empty_master_and_leave_no_dead_end() {
     let expected = [
         "short store",
         "older store",
         "store cut under a start",
-        "repair interrupted",
-        "branch left",
-        "fence CutOff",
-        "clock set back in a turn",
+        "store emptied under Java",
+        "unread files deleted",
+        "store set aside",
+        "store replaced at any moment",
     ];
-    check((schedule::cluster, second_faults::play), 4, &expected);
+    check((schedule::cluster, store_faults::play), 4, &expected);
+}
+
+#[test]
+fn retention_loses_no_younger_message_and_leaves_no_dead_end() {
+    check((retention::cluster, schedule::play), 4, &["store set aside", "switchover done", "power loss"]);
 }
 
 #[test]

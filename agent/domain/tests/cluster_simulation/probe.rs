@@ -2,7 +2,7 @@
 //! that it reaches, and runs with the keys of its file, except for those that the agent sets online.
 
 use crate::{
-    broker::{MESSAGE, Process, Unit},
+    broker::{Process, Unit},
     world::{World, index},
 };
 use rocketmq_agent_domain::{
@@ -82,8 +82,8 @@ impl World {
         };
         let runtime = Runtime {
             version: process.version.as_reported(),
-            min_offset: Some(0),
-            max_offset: unit.store.log.len() as u64 * MESSAGE,
+            min_offset: unit.store.min(),
+            max_offset: unit.store.end(),
             figures: [(PUTS.to_owned(), f64::from(process.puts))].into(),
             ..Runtime::default()
         };
@@ -146,7 +146,8 @@ impl World {
         let other = self.ask(at, host, group);
         let (master, slave) = if own.role == Role::Master { (Some(own), other) } else { (other, Some(own)) };
         let connected = slave.filter(|it| it.connection.zip(master).is_some_and(|((pid, _), to)| pid == to.pid));
-        let end = || PartnerFacts { min_offset: Some(0), max_offset: self.hosts[host].units[group].store.end() };
+        let store = || &self.hosts[host].units[group].store;
+        let end = || PartnerFacts { min_offset: store().min(), max_offset: store().end() };
         PairFacts {
             partner: fact(other.map(|_| end())),
             ha_connection: Fact::Known(match connected {

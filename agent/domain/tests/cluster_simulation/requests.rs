@@ -2,7 +2,7 @@
 
 use crate::{
     admission::{common, departure},
-    broker::{MESSAGE, Store},
+    store::{MESSAGE, Store},
     world::{World, index},
 };
 use rocketmq_agent_domain::{
@@ -85,7 +85,12 @@ impl World {
                 self.event(at, if is_resent { "branch left" } else { "tail set aside" });
                 return Ok(Answer::File(SetAside { from: 0, bytes: 0, messages: 0, file: "tail".into() }));
             }
-            Request::SetAside(_) | Request::Note(Note::Resync) => panic!("the model has no resync"),
+            Request::SetAside(Removal::Store) => {
+                store.empty();
+                self.event(at, "store set aside");
+                return Ok(Answer::Folder("store".into()));
+            }
+            Request::SetAside(Removal::Files(_)) | Request::Note(Note::Resync) => panic!("the model has no full disk"),
             Request::Note(Note::MayLackMessages) => store.in_sync_at = None,
             Request::Note(Note::Wait(pending)) => self.hold(at, name, pending),
             Request::Note(Note::Rewind(order)) => store.go_back(order, clock),
@@ -114,17 +119,27 @@ impl World {
                 ..Notes::default()
             })),
             Question::Log => Answer::Extent(self.extent(at, name).unwrap()),
+            Question::HasMessages => Answer::Flag(own.min().is_some()),
+            Question::FirstAfter(time) => {
+                offset((own.start..own.log.len()).find(|place| self.clients.messages[own.log[*place]].stored_at > time))
+            }
             Question::IsOccupied => Answer::Flag(false),
             Question::Lock => Answer::Flag(true),
             Question::MissingAddress | Question::Room(_) => Answer::Obstacle(None),
             Question::Seat => Answer::Seat(self.seat(seeker)),
             Question::Extent(_) | Question::Glance(_) => Answer::Extent(heard(self.extent_of(at, other, name))?),
             Question::Broker(_) => {
-                let log =
-                    |role, end| Extent { role, min: Some(0), end, running: true, serving: true, ..Extent::default() };
+                let log = |role, it: &Store| Extent {
+                    role,
+                    min: it.min(),
+                    end: it.end(),
+                    running: true,
+                    serving: true,
+                    ..Extent::default()
+                };
                 let mut all = (0..self.hosts.len()).filter_map(|host| self.ask(at, host, name));
                 Answer::Broker(BrokerView {
-                    log: self.ask(at, other, name).map(|it| log(it.role, self.hosts[other].units[name].store.end())),
+                    log: self.ask(at, other, name).map(|it| log(it.role, &self.hosts[other].units[name].store)),
                     master: all.find(|it| it.role == Role::Master).map(|it| it.address.clone()),
                 })
             }
@@ -134,7 +149,7 @@ impl World {
                 offset(departure(&forks, (stores.0, master.running), stores.1))
             }
             Question::ForkOfBroker { forks, .. } => offset(departure(&forks, (own, false), self.by_broker(seeker)?)),
-            Question::BrokerHas(..) => Answer::Flag(self.by_broker(seeker)?.log.starts_with(&own.log)),
+            Question::BrokerHas(..) => Answer::Flag(common(self.by_broker(seeker)?, own) == own.log.len()),
             Question::Branch(_, range, time) => {
                 Answer::Branch(self.lost_branch(own, self.by_agent(seeker)?, &range, time))
             }
@@ -154,9 +169,8 @@ impl World {
 
     fn lost_branch(&self, own: &Store, other: &Store, range: &Range<u64>, time: Option<Timestamp>) -> LostBranch {
         let mut branch = LostBranch::default();
-        for place in
-            places(range).filter(|place| own.log.get(*place).is_some_and(|it| other.log.get(*place) != Some(it)))
-        {
+        let is_lost = |place: &usize| *place < other.start || other.log.get(*place) != own.log.get(*place);
+        for place in places(range).filter(|place| (own.start..own.log.len()).contains(place)).filter(is_lost) {
             let (from, stored_at) = (place as u64 * MESSAGE, self.clients.messages[own.log[place]].stored_at);
             if Some(stored_at) <= time { &mut branch.early } else { &mut branch.late }
                 .add(from..from + MESSAGE, stored_at);
@@ -174,11 +188,25 @@ impl World {
             Repair::Truncate(fork, _) => {
                 let store = &mut self.unit_mut(at, name).store;
                 store.cut((fork / MESSAGE) as usize);
-                (store.is_unclean, store.offset) = (true, store.offset.min(store.log.len()));
+                store.clamp_offsets();
+                store.is_unclean = true;
+            }
+            Repair::Begin(..) => {
+                let master = self.by_agent(seeker)?;
+                let before = master.log[..master.start].to_vec();
+                let store = &mut self.unit_mut(at, name).store;
+                store.begin(before);
+                store.is_emptied = false;
+            }
+            Repair::Queues { .. } => {
+                // The queues of the model take their offsets from the expired part of the log.
+                let (own, master) = (self.own(seeker), self.by_agent(seeker)?);
+                let before = master.log[..own.start.max(master.start).min(common(own, master))].to_vec();
+                self.unit_mut(at, name).store.log[..before.len()].copy_from_slice(&before);
             }
             Repair::Depose => self.depose(name),
             Repair::ForgetGroup(ids) => self.forget(name, &ids)?,
-            // The model has no half messages, files, delayed messages or epochs.
+            // The model has no half messages, delayed messages or epochs.
             _ => {}
         }
         Ok(Answer::Done)
@@ -189,7 +217,7 @@ impl World {
         if let Some(TailState::Diverged { at, master, slave }) = tails((own, other), range) {
             return Ok(Answer::Filled(Filled::Diverged { at, own: master, other: slave }));
         }
-        if own.end() < range.start {
+        if own.end() < range.start || own.log.len() < other.start {
             return Err(Failure::Own("a file is missing".into()));
         }
         let rest = other.log.get(own.log.len()..places(range).end.min(other.log.len())).unwrap_or_default();

@@ -164,7 +164,7 @@ impl World {
     }
 
     /// Types a command, and sometimes a second operator's at the same moment. A refused one is followed by another.
-    fn operate(&mut self, draw: fn(&mut Self) -> Option<Command>) {
+    pub fn operate(&mut self, draw: fn(&mut Self) -> Option<Command>) {
         let mut operators = 1 + u8::from(self.random.u8(0..5) == 0);
         for _ in 0..8 {
             let (Some(command), at, delay) = (draw(self), self.any_member(), self.random.u32(0..3)) else { continue };
@@ -180,7 +180,7 @@ impl World {
     }
 
     /// Draws a command that announces no outage.
-    fn planned_command(&mut self) -> Option<Command> {
+    pub fn planned_command(&mut self) -> Option<Command> {
         let (at, group) = (self.any_member(), self.any_group());
         let (host, placement, document) =
             (self.hosts[at].name.clone(), self.placement().clone(), self.document().clone());

@@ -4,87 +4,38 @@ use crate::{
     commands::Command,
     world::{Checked, World, index},
 };
+use rocketmq_agent_domain::admission::finding::TAIL_REPAIR;
 use std::time::Duration;
 
-const LIMIT: Duration = Duration::from_secs(300);
+pub const LIMIT: Duration = Duration::from_secs(300);
 
 /// A group, and the hosts of its members.
-struct Pair {
-    group: String,
-    master: usize,
-    slave: usize,
+pub struct Pair {
+    pub group: String,
+    pub master: usize,
+    pub slave: usize,
+}
+
+pub type Story = fn(&mut World, &Pair) -> Checked;
+
+pub fn ensure(holds: bool, rule: &str) -> Checked {
+    holds.then_some(()).ok_or_else(|| rule.to_owned())
 }
 
 pub fn play(world: &mut World, seed: u64) -> Checked {
+    let stories: [Story; _] =
+        [broken_repair, unwatched_fork, lone_master, drained_survivor, early_clock, lost_upgrade, slow_slave];
+    play_one(world, seed, &stories)
+}
+
+/// Plays the seed's story on any group. Three seeds in a row have the same one, on each shape of a cluster.
+pub fn play_one(world: &mut World, seed: u64, stories: &[Story]) -> Checked {
     world.run(50)?;
     let (group, placement) = (world.any_group(), world.placement());
     let (master, slave) = (placement.master(&group).unwrap(), &placement.slaves(&group).next().unwrap().host);
     let pair = Pair { group: group.to_string(), master: index(master), slave: index(slave) };
-    let stories = [
-        short_store,
-        broken_repair,
-        unwatched_fork,
-        lone_master,
-        drained_survivor,
-        early_clock,
-        lost_upgrade,
-        older_store,
-        store_under_start,
-        slow_slave,
-    ];
     stories[seed as usize / 3 % stories.len()](world, &pair)?;
     world.recover()
-}
-
-/// The master boots with an empty or older store while its slave is away. Later a person puts the store back.
-fn short_store(world: &mut World, Pair { group, master, slave }: &Pair) -> Checked {
-    world.switch_off(*slave, true);
-    world.pause(30)?;
-    world.switch_off(*master, true);
-    let (length, store) = (world.random.usize(0..3), world.unit_mut(*master, group).store.clone());
-    world.unit_mut(*master, group).store.cut(length);
-    world.event(*master, "short store");
-    world.boot(*master);
-    world.run(40)?;
-    world.unit_mut(*master, group).store = store;
-    Ok(())
-}
-
-/// The master acknowledges alone, and boots with an older store. Its slave is back, and lacks the rest too.
-fn older_store(world: &mut World, Pair { group, master, slave }: &Pair) -> Checked {
-    world.switch_off(*slave, true);
-    world.run(60)?;
-    world.switch_off(*master, true);
-    let (store, shared) = (world.unit_mut(*master, group).store.clone(), world.unit_mut(*slave, group).store.log.len());
-    let length = world.random.usize(1..shared + 5);
-    world.unit_mut(*master, group).store.cut(length);
-    world.event(*master, "older store");
-    world.boot(*slave);
-    world.run(20)?;
-    if world.random.bool() {
-        world.kill_agent(*slave);
-    }
-    world.boot(*master);
-    world.run(40)?;
-    world.switch_off(*master, true);
-    world.unit_mut(*master, group).store = store;
-    Ok(())
-}
-
-/// The master's store is emptied or restored between two steps of its start. Its slave has all messages.
-fn store_under_start(world: &mut World, Pair { group, master, .. }: &Pair) -> Checked {
-    world.switch_off(*master, true);
-    world.run(3)?;
-    world.has_slow_answers = true;
-    world.boot(*master);
-    world.run(1)?;
-    let lost = if world.random.bool() { usize::MAX } else { world.random.usize(1..30) };
-    let unit = world.unit_mut(*master, group);
-    if unit.permit.is_none() {
-        unit.store.cut(unit.store.log.len().saturating_sub(lost));
-        world.event(*master, "store cut under a start");
-    }
-    world.run(20)
 }
 
 /// The slave's host goes while the master takes its tail back, and the master's host boots once more.
@@ -92,13 +43,20 @@ fn broken_repair(world: &mut World, Pair { group, master, slave }: &Pair) -> Che
     world.switch_off(*master, false);
     world.run(4)?;
     world.boot(*master);
-    if world.run_until(LIMIT, |world| world.hosts[*master].units[group].store.lacks.is_some())? {
+    let repairs =
+        |world: &World| world.hosts[*master].units[group].pending.as_ref().is_some_and(|it| TAIL_REPAIR.is(it));
+    let is_interrupted = world.run_until(LIMIT, repairs)?;
+    if is_interrupted {
         world.event(*master, "repair interrupted");
     }
     world.switch_off(*slave, true);
     world.switch_off(*master, true);
     world.boot(*master);
-    world.run(40)
+    world.run(40)?;
+    ensure(
+        !is_interrupted || world.ask(*master, *master, group).is_none(),
+        "a master starts in the middle of its repair",
+    )
 }
 
 /// A slave of another branch connects while no agent can stop it.
@@ -134,7 +92,7 @@ fn drained_survivor(world: &mut World, Pair { master, slave, .. }: &Pair) -> Che
     world.pause(30)?;
     let ends = world.command(*slave, &Command::Undrain(host), 0)
         && world.run_until(LIMIT, |world| world.hosts[*slave].drained().is_none())?;
-    ends.then_some(()).ok_or_else(|| "a drain does not end while the other host is lost".to_owned())
+    ensure(ends, "a drain does not end while the other host is lost")
 }
 
 /// A clock steps back while a master is drained for its turn.

@@ -8,7 +8,7 @@ use rocketmq_agent_domain::{
     health::cluster::ClusterReport,
     operations::{
         membership::Operation,
-        preview::{self, Answers, Facts, Halt, LifeSigns, Plan, Request},
+        preview::{self, Answers, Count, Facts, Halt, LifeSigns, Plan, Request},
     },
     placement::Placement,
     register::{
@@ -87,7 +87,10 @@ impl World {
                 in_words: |_| String::new(),
             };
             match preview::preview(request, facts).outcome {
-                Err(Halt::Count(count, next)) => drop(answers.counts.insert((count, next), None)),
+                Err(Halt::Count(count, next)) => {
+                    let found = self.unread(terminal.at, &next.0, Some(&next.1)).filter(|_| count == Count::Missing);
+                    answers.counts.insert((count, next), found);
+                }
                 Err(Halt::Signs(next)) => drop(answers.signs.insert(next.clone(), self.signs(terminal, &next))),
                 outcome => return outcome.ok(),
             }

@@ -33,6 +33,8 @@ pub struct Host {
     pub is_on: bool,
     /// Its agent runs.
     pub has_agent: bool,
+    /// Its agent answers, but does nothing.
+    pub is_stalled: bool,
     /// It reaches no other host. Clients still reach it.
     pub is_cut_off: bool,
     /// A person has replaced or removed it as lost.
@@ -65,6 +67,7 @@ impl Host {
             name: name.clone(),
             is_on: false,
             has_agent: false,
+            is_stalled: false,
             is_cut_off: false,
             is_given_up: false,
             has_named_tail: false,
@@ -111,6 +114,10 @@ pub struct World {
     pub has_slow_answers: bool,
     /// Connected slaves get nothing, as over a very slow link.
     pub has_slow_slaves: bool,
+    /// For how long the first host keeps a file. Each further host keeps it a minute longer.
+    pub retention: Option<Duration>,
+    /// After so many more looks of a start at its log, that log loses so many messages.
+    pub ambush: Option<(usize, usize)>,
     pub last_pid: u32,
     pub tally: Tally,
     pub trace: Vec<String>,
@@ -136,6 +143,8 @@ impl World {
             broken_release: None,
             has_slow_answers: false,
             has_slow_slaves: false,
+            retention: None,
+            ambush: None,
             last_pid: 0,
             tally: Tally::new(),
             trace: Vec::new(),
@@ -202,7 +211,7 @@ impl World {
         let mut order: Vec<usize> = (0..self.hosts.len()).filter(|at| self.hosts[*at].is_on).collect();
         self.random.shuffle(&mut order);
         for at in order {
-            if self.hosts[at].has_agent {
+            if self.hosts[at].has_agent && !self.hosts[at].is_stalled {
                 self.pass(at);
             }
             self.supervise(at);
@@ -211,6 +220,7 @@ impl World {
         self.replicate();
         self.send();
         self.consume();
+        self.retain();
         self.check_turns();
         self.violation.take().map_or(Ok(()), Err)
     }

@@ -117,6 +117,31 @@ impl LocalLog {
         .await
     }
 
+    /// Returns the offset of the first message that was stored after a time. It reads one file, and the heads of later ones.
+    ///
+    /// # Errors
+    /// The log cannot be read.
+    pub async fn first_after(&self, time: Timestamp) -> Result<Option<u64>, LogError> {
+        self.with(move |files| {
+            let mut at = u64::MAX;
+            for (start, _) in files.files.iter().rev() {
+                at = *start;
+                if read(files, at..at + 1)?.0.first().is_some_and(|first| first.stored_at <= time) {
+                    break;
+                }
+            }
+            while at < u64::MAX {
+                let (entries, next) = read(files, at..u64::MAX)?;
+                if let Some(first) = entries.iter().find(|it| it.stored_at > time) {
+                    return Ok(Some(first.offset));
+                }
+                at = next;
+            }
+            Ok(None)
+        })
+        .await
+    }
+
     /// Returns the queue offset of each queue's first message from the boundary `from` on.
     ///
     /// # Errors

@@ -74,6 +74,8 @@ pub enum Question {
     BrokerHas(HostName, Range<u64>),
     /// `Branch`: the messages in a range that the other member lacks. Those up to the time are early.
     Branch(HostName, Range<u64>, Option<Timestamp>),
+    /// `Offset` of the first own message that was stored after this time.
+    FirstAfter(Timestamp),
     /// `Group`, from the controllers.
     Group,
     /// `Epochs` of the broker on that host.

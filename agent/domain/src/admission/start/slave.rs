@@ -22,6 +22,14 @@ impl Attempt<'_> {
         other: &Extent,
         promoted_at: Option<Timestamp>,
     ) -> Flow<Grounds> {
+        // No comparison reaches what the master has deleted. There, only their time tells the messages of another branch.
+        let expired = own.offsets().start..other.offsets().start;
+        if let Some(time) = promoted_at.and(other.promoted_at).filter(|_| !expired.is_empty())
+            && let Some(fork) = ask!(self, Question::FirstAfter(time), Offset)?
+            && expired.contains(&fork)
+        {
+            return self.leave_branch(peer, fork..own.end, other, promoted_at);
+        }
         if let Lengths::Compare(range) = self.member(peer).lengths(own, other)
             && let Some(fork) = self.tails(peer, &range, Role::Master)?.and_then(TailState::departure)
         {
@@ -39,14 +47,14 @@ impl Attempt<'_> {
         other: &Extent,
         promoted_at: Option<Timestamp>,
     ) -> Flow<Grounds> {
-        let (host, fork) = (&peer.host, lost.start);
+        let (host, fork, overlaps) = (&peer.host, lost.start, lost.end > other.offsets().start);
         if other.offsets().contains(&fork)
             && let Some(cause) = ask!(self, Repair::BeforeCut(host.clone(), fork), Obstacle)?
         {
             return self.waits(cause);
         }
         let branch = ask!(self, Question::Branch(host.clone(), lost, promoted_at), Branch)?;
-        if promoted_at.is_some() && !branch.late.ranges.is_empty() {
+        if promoted_at.is_some() && overlaps && !branch.late.ranges.is_empty() {
             // Both members served as master, so consumers may come over with offsets of this branch.
             match self.perform(Note::RewindOfMaster(host.clone(), fork)) {
                 Ok(_) | Err(Halt::Failure(Failure::Older)) => {}

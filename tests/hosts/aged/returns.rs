@@ -1,0 +1,49 @@
+//! Tests members that return with a store that the group has left behind.
+
+use super::past::{GROUP, create, expire, grow, is_acknowledged, queue, send};
+use crate::{
+    lab::Lab,
+    members::member,
+    one_file::cut_off,
+    power::until_back,
+    real::{LONG, until},
+    vm::DATA,
+};
+
+/// The note that it was in sync lies beside the store, and a promotion trusts it.
+pub fn an_emptied_slave_is_stale_while_its_master_is_lost(lab: &mut Lab) {
+    create(lab, GROUP, "Stray");
+    send(lab, GROUP, "Kept", "before", 5);
+    until(LONG, "the slave is in sync", || lab.instance("vm2", GROUP).is_ok_and(|it| it.in_sync_at.is_some()));
+    lab.vm("vm2").ok(&["systemctl", "stop", "rocketmq-agent", "rocketmq-broker-a"]);
+    lab.vm("vm2").ok(&["sh", "-c", &format!("rm -r /{DATA}/{GROUP}/store/*; sync")]);
+    ["vm2", "vm1"].iter().for_each(|host| lab.vm(host).power_off());
+    lab.vm("vm2").boot();
+    lab.until_reason("vm2", GROUP, "waits-for-config-host");
+    assert_eq!(lab.instance("vm2", GROUP).unwrap().in_sync_at, None);
+    until_back(lab, &["vm1"]);
+}
+
+/// The new master has deleted all offsets of the old one, so no comparison finds their fork.
+pub fn what_an_old_master_acknowledges_behind_the_retention_is_delivered_again(lab: &mut Lab) {
+    create(lab, GROUP, "Stray");
+    until(LONG, "the slave has the topic", || {
+        lab.wait(member(lab, "vm2", GROUP).topics()).is_ok_and(|all| all.contains_key("Stray"))
+    });
+    lab.vm("vm1").power_off();
+    lab.promote("vm2", GROUP);
+    cut_off(&lab.vms, true);
+    lab.vm("vm1").boot();
+    lab.without("vm1", |lab| grow(lab, GROUP, 40));
+    expire(lab, "vm2");
+    let (old, bodies) = (member(lab, "vm1", GROUP), Vec::from_iter((0..20).map(|it| format!("stray-{it}"))));
+    for body in &bodies {
+        until(LONG, "the old master acknowledges", || is_acknowledged(lab, &old, "Stray", body.clone()));
+    }
+    cut_off(&lab.vms, false);
+    lab.until_ready();
+    until(LONG / 4, "the new master has them", || {
+        queue(lab, "vm2", "Stray").is_ok_and(|all| all.len() >= bodies.len())
+    });
+    lab.receive_all("Stray", "StrayReader", &bodies);
+}
