@@ -222,20 +222,19 @@ pub fn a_tree_of_another_broker_stops_the_plan(lab: &mut Lab) {
     let home = lab.folder("vm1", "broker-master");
     lab.stop();
     assert!(lab.agents[0].run(&["remove"]).status.success());
-    let plan = |lab: &Lab| said(&lab.agents[0].run(&["plan"]));
     // Create the state that a person would leave: no note from the agent, and a configuration with the other name.
     fs::remove_file(home.join("store-owner.json")).unwrap();
     fs::write(home.join("conf/broker.conf"), broker_conf(lab, "broker-x")).unwrap();
     fs::remove_file(home.join("conf").join(KEPT)).unwrap();
-    let by_conf = plan(lab);
+    let by_conf = lab.agents[0].plan_without_start(&[], "broker-a");
     assert!(by_conf.contains("brokerName is broker-x there, but would be broker-a"), "{by_conf}");
     let writes = |line: &str| line.contains("write ") && line.contains("broker-master");
-    assert!(!by_conf.contains("start broker-a") && !by_conf.lines().any(writes), "{by_conf}");
+    assert!(!by_conf.lines().any(writes), "{by_conf}");
     // Now only the store is left, and the cluster file has another name for the group.
     fs::remove_file(home.join("conf/broker.conf")).unwrap();
     let renamed: PathBuf = lab.dir.join("renamed.toml");
     let text = fs::read_to_string(lab.cluster_file()).unwrap() + "[[group]]\nname = \"broker-x\"\n";
     fs::write(&renamed, text.replace("mode = \"single\"", "mode = \"multi-master\"")).unwrap();
-    let by_store = said(&lab.agents[0].run(&["plan", renamed.to_str().unwrap()]));
-    assert!(by_store.contains("belongs to") && !by_store.contains("start broker-x"), "{by_store}");
+    let by_store = lab.agents[0].plan_without_start(&[renamed.to_str().unwrap()], "broker-x");
+    assert!(by_store.contains("belongs to"), "{by_store}");
 }

@@ -164,16 +164,13 @@ pub fn a_store_is_not_taken_to_another_mode(lab: &mut Lab) {
     let without = text.replace("[controller]\nheap = \"128M\"\n", "");
     let without: Vec<&str> = without.lines().filter(|line| !line.starts_with("controller =")).collect();
     fs::write(&other, without.join("\n").replace(mode, "mode = \"2m-2s-sync\"")).unwrap();
-    let plan = |lab: &Lab| {
-        let plan = lab.agents[0].run(&["plan", other.to_str().unwrap()]);
-        String::from_utf8_lossy(&plan.stdout).into_owned() + &String::from_utf8_lossy(&plan.stderr)
-    };
+    let plan = |lab: &Lab| lab.agents[0].plan_without_start(&[other.to_str().unwrap()], "broker-a");
     let said = plan(lab);
-    assert!(said.contains("cluster.mode has changed") && !said.contains("start broker-a"), "{said}");
+    assert!(said.contains("cluster.mode has changed"), "{said}");
     // If the agent has no record of the earlier mode, the store itself reveals it.
     fs::remove_file(lab.dir.join("vm1/state/applied.json")).unwrap();
     let said = plan(lab);
-    assert!(said.contains("set cluster.mode back") && !said.contains("start broker-a"), "{said}");
+    assert!(said.contains("set cluster.mode back"), "{said}");
 }
 
 /// Each restart of such a NameServer removes a vote while it lasts, so only one may restart at a time.

@@ -3,6 +3,7 @@
 
 pub use crate::real::*;
 use rocketmq_agent::host::files;
+use rocketmq_agent_domain::plan::Step;
 use std::{
     collections::BTreeMap,
     ffi::OsString,
@@ -38,6 +39,19 @@ impl Agent {
 
     pub fn run(&self, arguments: &[&str]) -> Output {
         self.command(arguments).output().unwrap()
+    }
+
+    /// Returns what `plan` prints with these arguments, and checks that none of its steps would start this instance.
+    pub fn plan_without_start(&self, arguments: &[&str], instance: &str) -> String {
+        let json = self.run(&[&["plan", "--json"], arguments].concat());
+        // A refused file has no plan.
+        if !json.stdout.is_empty() {
+            let plan: serde_json::Value = serde_json::from_slice(&json.stdout).unwrap();
+            let start = serde_json::to_value(Step::Start { instance: instance.parse().unwrap() }).unwrap();
+            assert!(!plan["steps"].as_array().unwrap().contains(&start), "{plan}");
+        }
+        let output = self.run(&[&["plan"], arguments].concat());
+        String::from_utf8([output.stdout, output.stderr].concat()).unwrap()
     }
 
     /// Waits until the agent has ended by itself.

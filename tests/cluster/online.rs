@@ -4,6 +4,7 @@ use crate::{
     lab::{LONG, Lab, Sender, is_running, kill_9, poll, until},
     rollout::with_file,
 };
+use rocketmq_agent_domain::health::finding::CONFIG_DIFFERS;
 use rocketmq_agent_domain::rocketmq::online::{IN_SYNC_REPLICAS, OnlineConfig, OnlineKey};
 use std::{fs, time::Instant};
 
@@ -32,8 +33,6 @@ fn nothing_is_pending(lab: &Lab) {
         let report = lab.report(host).unwrap();
         assert!(report.instances.iter().all(|it| !it.restart_pending), "{report:?}");
     }
-    let status = String::from_utf8(lab.agents[0].run(&["status"]).stdout).unwrap();
-    assert!(!status.contains("older configuration"), "{status}");
 }
 
 pub fn a_changed_key_is_taken_by_brokers_that_run_on(lab: &mut Lab) {
@@ -167,8 +166,10 @@ pub fn a_master_goes_on_alone_and_waits_again_when_its_slave_is_back(lab: &mut L
     let status = String::from_utf8(lab.agents[0].run(&["status"]).stdout).unwrap();
     for text in [&verbose.1, &status] {
         assert!(text.contains("it acknowledges sends without its slave (inSyncReplicas = 1)"), "{text}");
-        assert!(!text.contains("the rendered value is") && !text.contains("older configuration"), "{text}");
     }
+    let report = lab.instance("vm1", "broker-a").unwrap();
+    let differs = report.reasons.iter().chain(&report.warnings).any(|it| CONFIG_DIFFERS.is(it));
+    assert!(!differs && !report.restart_pending, "{report:?}");
     assert_eq!(verbose.0, 503);
     assert_eq!(lab.get("vm1", "/health/broker-a/writable").unwrap(), (200, "writable; copies: 1\n".to_owned()));
     assert!(status.contains(", sends go to broker-a; no sends to broker-b;"), "{status}");

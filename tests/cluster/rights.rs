@@ -102,8 +102,8 @@ fn adopt(lab: &mut Lab, keys: &str, prepare: impl Fn(&Lab, &Broker), expected: &
         let from = if table.is_empty() { &mut less } else { less[table].as_table_mut().unwrap() };
         if from.remove(key).is_some() {
             fs::write(lab.cluster_file(), less.to_string()).unwrap();
-            let plan = said(&lab.agents[0].run(&["plan"]));
-            assert!(plan.contains("blocked") && plan.contains("[acl]") && !plan.contains("start broker-a"), "{plan}");
+            let plan = lab.agents[0].plan_without_start(&[], "broker-a");
+            assert!(plan.contains("blocked") && plan.contains("[acl]"), "{plan}");
         }
     }
     fs::write(lab.cluster_file(), file.to_string()).unwrap();

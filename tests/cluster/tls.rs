@@ -3,7 +3,7 @@
 
 use crate::{
     elections::CONTROLLERS,
-    lab::{Lab, SHORT_LIVED, Sender, poll, until},
+    lab::{Lab, SHORT_LIVED, Sender, until},
     rollout::{ORDER, follow, with_file},
 };
 use base64::{Engine, engine::general_purpose::STANDARD};
@@ -143,16 +143,9 @@ pub fn a_client_that_speaks_tls_sends_and_receives_and_one_that_does_not_is_shut
     let (ok, said) = lab.java(&send("2"));
     assert!(!ok && said.contains("ok=0"), "sent in plain text: {said}");
     lab.clients_over_tls(true);
-    // A new JVM loads its TLS classes within the timeout of its first send.
-    poll(crate::lab::LONG, "a client has sent all messages", || match lab.java(&send("100")) {
-        (true, said) if said.contains("sent=100 ok=100") => Ok(()),
-        (_, said) => Err(said),
-    });
-    // So does a consumer, whose start then fails before it has read anything.
-    let (ok, said) = poll(crate::lab::LONG, "a consumer has started", || {
-        let (ok, said) = lab.java(&["receive", "--topic", "Closed", "--group", "closed", "--expect", "100"]);
-        if said.contains("received=") { Ok((ok, said)) } else { Err(said) }
-    });
+    let (ok, said) = lab.java(&send("100"));
+    assert!(ok && said.contains("sent=100 ok=100"), "{said}");
+    let (ok, said) = lab.java(&["receive", "--topic", "Closed", "--group", "closed", "--expect", "100"]);
     assert!(ok && said.contains("distinct=100"), "{said}");
 }
 

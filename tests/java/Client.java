@@ -148,6 +148,7 @@ public final class Client {
         long count = Long.parseLong(required("count"));
         int size = Integer.parseInt(options.getOrDefault("size", "0"));
         double rate = Double.parseDouble(options.getOrDefault("rate", "0"));
+        warmUpTls();
         var producer = configured(new DefaultMQProducer("test-producer", credential()));
         var tries = new Tries();
         producer.getDefaultMQProducerImpl().registerSendMessageHook(tries);
@@ -216,6 +217,7 @@ public final class Client {
         boolean twice = options.containsKey("twice");
         var received = new AtomicLong();
         var latest = new AtomicLong(System.nanoTime());
+        warmUpTls();
         var consumer = configured(new DefaultMQPushConsumer(required("group"), credential(), new AllocateMessageQueueAveragely()));
         consumer.setConsumeFromWhere(ConsumeFromWhere.CONSUME_FROM_FIRST_OFFSET);
         consumer.subscribe(required("topic"), "*");
@@ -343,6 +345,24 @@ public final class Client {
     static RPCHook administrator() throws Exception {
         String[] words = Files.exists(ADMINISTRATOR) ? Files.readString(ADMINISTRATOR).split(" ") : null;
         return words == null ? null : new AclClientRPCHook(new SessionCredentials(words[0], words[1]));
+    }
+
+    /** A new JVM loads its TLS classes in its first handshakes. On a busy machine, that outlasts a request's timeout. */
+    private void warmUpTls() throws Exception {
+        int handshakes = 0;
+        for (int tries = 0; Boolean.getBoolean("tls.enable") && handshakes < 2 && tries < 6; tries++) {
+            var admin = configured(new DefaultMQAdminExt(credential()));
+            admin.setInstanceName("warm-up-" + tries);
+            try {
+                admin.start();
+                admin.examineBrokerClusterInfo();
+                handshakes++;
+            } catch (Exception early) {
+                System.err.println("warm-up: " + reason(early));
+            } finally {
+                admin.shutdown();
+            }
+        }
     }
 
     /** What signs every request. */

@@ -8,7 +8,7 @@ use crate::{
     real::{DATA_KEY, LONG, Sender, poll, until, zip},
     vm::{self, DATA},
 };
-use rocketmq_agent_domain::vocabulary::Role;
+use rocketmq_agent_domain::{health::finding::SENDS_HELD, vocabulary::Role};
 use std::{
     fs::File,
     time::{Duration, SystemTime},
@@ -48,7 +48,8 @@ pub fn no_message_is_hidden_when_a_lost_host_is_replaced(lab: &mut Lab) {
     bring_up_vm3(lab);
     lab.has_namesrv("vm3");
     assert_eq!(lab.master_of("broker-b"), "vm1");
-    assert!(!lab.vm("vm1").journal("rocketmq-agent", 200).contains("its disk is full"), "a promotion is no full disk");
+    let (journal, full) = (lab.vm("vm1").journal("rocketmq-agent", 200), SENDS_HELD.with(&[]).what);
+    assert!(!journal.contains(full.as_str()), "a promotion is no full disk");
     lab.receive_all("Kept", "AfterTheLoss", &acknowledged);
     for group in GROUPS {
         let [master, slave] = ["vm1", "vm3"].map(|host| Log::new(lab, host, group));
