@@ -1,5 +1,5 @@
-//! The suites in which a second event meets a first one. They run the README's cluster, and are short so that several
-//! can run side by side.
+//! The suites in which a second event meets a first one. They run the README's cluster, and their claims share it. A claim
+//! that moves a master or a host is the last of its suite.
 
 use super::*;
 
@@ -26,7 +26,13 @@ fn readme() -> Lab {
 /// The suites about masters that have lost their power.
 pub fn of_power() -> Vec<Suite<Lab>> {
     vec![
-        suite!("alone", readme(), alone::a_master_that_acknowledges_alone_loses_nothing_with_its_power),
+        suite!(
+            "alone",
+            readme(),
+            stores::what_a_killed_broker_left_in_the_page_cache_survives_a_later_power_loss,
+            alone::a_master_that_acknowledges_alone_loses_nothing_with_its_power,
+            one_master::what_an_old_master_acknowledged_in_a_partition_is_delivered_again,
+        ),
         suite!("ahead", readme().with_timers(), alone::a_consumer_that_read_what_only_the_master_had_misses_nothing),
         suite!(
             "ahead-4.9.4",
@@ -38,41 +44,39 @@ pub fn of_power() -> Vec<Suite<Lab>> {
             "ahead-async",
             Lab::of_the_readme("5.5.0", "2m-2s-async"),
             alone::a_consumer_that_read_a_lost_tail_skips_no_new_message,
+            alone::a_slave_that_is_promoted_before_the_rewind_moves_the_consumer_back,
         ),
         suite!(
-            "ahead-heir",
-            Lab::of_the_readme("5.5.0", "2m-2s-async"),
-            alone::a_slave_that_is_promoted_before_the_rewind_moves_the_consumer_back
-        ),
-        suite!("killed", readme(), stores::what_a_killed_broker_left_in_the_page_cache_survives_a_later_power_loss),
-        suite!("fork", readme(), silence::a_tail_that_only_the_slave_kept_is_delivered_again_without_a_command),
-        suite!(
-            "first",
+            "fork",
             readme(),
-            silence::first_messages_that_only_the_slave_kept_are_delivered_again_without_a_command
+            silence::a_tail_that_only_the_slave_kept_is_delivered_again_without_a_command,
+            silence::a_master_with_an_open_branch_sets_consumers_back_after_a_clean_boot,
+            silence::a_promotion_that_gives_up_no_host_delivers_the_old_masters_branch_again,
         ),
-        suite!("outranked", readme(), silence::a_promotion_outranks_the_branch_of_a_master_that_returns_at_once),
         suite!(
-            "branch-resent",
+            "outranked",
             readme(),
-            silence::a_promotion_that_gives_up_no_host_delivers_the_old_masters_branch_again
+            silence::first_messages_that_only_the_slave_kept_are_delivered_again_without_a_command,
+            silence::a_master_that_knows_it_lacks_messages_still_waits_after_a_reboot,
+            silence::a_promotion_outranks_the_branch_of_a_master_that_returns_at_once,
         ),
-        suite!("unsought", readme(), silence::a_start_goes_on_although_its_admission_has_ended_without_a_permit),
-        suite!("open-branch", readme(), silence::a_master_with_an_open_branch_sets_consumers_back_after_a_clean_boot),
         suite!("strict", readme().strict(), silence::a_strict_master_waits_for_the_tail_that_only_its_slave_kept),
         suite!(
             "silent-agent",
             readme(),
             silence::a_master_takes_its_tail_from_a_slave_whose_agent_is_stopped,
             one_master::a_master_whose_agent_is_stopped_is_not_replaced_by_a_promotion,
+            one_master::a_clone_of_a_host_starts_no_broker,
+            one_master::an_old_master_does_not_start_while_only_the_other_agent_is_stopped,
         ),
-        suite!("stale", readme(), silence::a_slave_that_has_lost_its_power_is_stale_while_it_waits_for_the_other_host),
-        suite!("lacks", readme(), silence::a_master_that_knows_it_lacks_messages_still_waits_after_a_reboot),
         suite!(
             "boots",
             readme(),
+            silence::a_slave_that_has_lost_its_power_is_stale_while_it_waits_for_the_other_host,
+            silence::a_start_goes_on_although_its_admission_has_ended_without_a_permit,
             silence::a_killed_wait_for_the_permit_starts_no_broker,
             planned::a_typo_in_the_agents_settings_keeps_no_broker_down_after_a_reboot,
+            stores::a_store_that_is_emptied_after_its_permit_does_not_start_as_master,
         ),
     ]
 }
@@ -91,15 +95,20 @@ pub fn of_members() -> Vec<Suite<Lab>> {
             readme().of_chosen_release(),
             stores::a_master_whose_store_is_emptied_under_its_starting_jvm_is_ended
         ),
-        suite!("emptied-permit", readme(), stores::a_store_that_is_emptied_after_its_permit_does_not_start_as_master),
         suite!(
             "restored",
             readme(),
             stores::a_store_from_an_older_copy_does_not_start_as_master_while_the_slave_is_off
         ),
         suite!("dispatch", readme(), stores::a_master_that_fills_no_queues_after_a_full_disk_says_what_to_type),
-        suite!("diverged", readme(), stores::diverged_survives_restarts_of_both_agents_and_a_longer_log),
-        suite!("not-compared", readme(), stores::logs_that_cannot_be_compared_for_minutes_are_a_warning),
+        suite!(
+            "diverged",
+            readme(),
+            stores::logs_that_cannot_be_compared_for_minutes_are_a_warning,
+            stores::diverged_survives_restarts_of_both_agents_and_a_longer_log,
+            operations::a_resync_outlives_its_command_and_the_loss_of_the_masters_host,
+            operations::explain_leads_a_host_without_store_and_vote_back,
+        ),
         suite!(
             "rocksdb",
             readme().with_key(stores::ROCKSDB),
@@ -112,11 +121,7 @@ pub fn of_members() -> Vec<Suite<Lab>> {
             one_file::with_one_secret_and_a_witness_three_hosts_keep_one_file,
             one_master::a_master_that_acknowledged_alone_stops_when_it_is_cut_off,
         ),
-        suite!("old-master", readme(), one_master::an_old_master_does_not_start_while_only_the_other_agent_is_stopped),
-        suite!("clone", readme(), one_master::a_clone_of_a_host_starts_no_broker),
-        suite!("partition", readme(), one_master::what_an_old_master_acknowledged_in_a_partition_is_delivered_again),
         suite!("planned", readme().with_timers(), planned::a_switchover_and_a_rebalance_fail_only_ordered_sends),
-        suite!("restart", readme(), planned::a_restarted_master_takes_sends_although_the_other_host_is_lost_meanwhile),
         suite!(
             "from-de5c657e",
             Lab::new("bookworm", "5.5.0", "2m-2s-sync", &["vm1", "vm2"]).of_release("de5c657e"),
@@ -155,9 +160,7 @@ pub fn of_operations() -> Vec<Suite<Lab>> {
             conversion::the_cluster_goes_back_with_its_present_masters,
             conversion::the_cluster_gets_controllers_a_second_time,
         ),
-        suite!("emergency", readme(), operations::a_promotion_outranks_a_drain_a_pause_and_a_trial),
         suite!("overrule", readme(), operations::one_command_chooses_a_side_after_promotions_on_both_sides),
-        suite!("resync", readme(), operations::a_resync_outlives_its_command_and_the_loss_of_the_masters_host),
         suite!(
             "hand-over",
             readme(),
@@ -168,7 +171,6 @@ pub fn of_operations() -> Vec<Suite<Lab>> {
             readme(),
             operations::the_replacement_of_a_running_host_survives_the_loss_of_that_host
         ),
-        suite!("lost-vote", readme(), operations::explain_leads_a_host_without_store_and_vote_back),
         suite!("heir", readme(), operations::a_promoted_slave_stops_waiting_for_an_old_master_whose_host_is_replaced),
         suite!("add-host", readme(), operations::an_added_host_serves_although_its_join_is_killed_and_a_host_is_lost),
         suite!("upgrade", readme(), operations::an_upgrade_ends_without_its_command),
@@ -186,6 +188,8 @@ pub fn of_operations() -> Vec<Suite<Lab>> {
             readme(),
             operations::a_stop_and_a_start_of_the_cluster_outlive_their_commands,
             operations::a_stop_does_not_go_on_after_a_host_has_booted,
+            planned::a_restarted_master_takes_sends_although_the_other_host_is_lost_meanwhile,
+            operations::a_promotion_outranks_a_drain_a_pause_and_a_trial,
         ),
         Suite {
             name: "fewer-hosts",

@@ -62,7 +62,7 @@ pub fn what_an_old_master_acknowledged_in_a_partition_is_delivered_again(lab: &m
     for number in 0..100 {
         let body = format!("partition-stale-{number}");
         until(LONG, "the old master acknowledges", || acknowledges(lab, "vm2", GROUP, &body));
-        clients.ledger().record(&format!("OK {body} {GROUP}"));
+        clients.ledger().record(&format!("0 OK {body} {GROUP}"));
     }
     cut_off(&lab.vms, false);
     all_is_well(lab, clients);

@@ -64,11 +64,11 @@ pub fn a_consumer_that_read_what_only_the_master_had_misses_nothing(lab: &mut La
 }
 
 pub fn a_consumer_that_read_a_lost_tail_skips_no_new_message(lab: &mut Lab) {
-    lose_what_the_consumer_has_read(lab, boot);
+    lose_what_the_consumer_has_read(lab, "tail", boot);
 }
 
 pub fn a_slave_that_is_promoted_before_the_rewind_moves_the_consumer_back(lab: &mut Lab) {
-    lose_what_the_consumer_has_read(lab, |lab| {
+    lose_what_the_consumer_has_read(lab, "heir", |lab| {
         lab.vm("vm1").boot();
         until(LONG, "the master has its permit", || lab.instance("vm1", GROUP).is_ok_and(|it| it.pid.is_some()));
         lab.vm("vm1").ok(&["rocketmq-agent", "stop", GROUP, "--now"]);
@@ -81,12 +81,12 @@ pub fn a_slave_that_is_promoted_before_the_rewind_moves_the_consumer_back(lab: &
 }
 
 /// An asynchronous master waits for no disk, so messages that the consumer has read are gone.
-fn lose_what_the_consumer_has_read(lab: &mut Lab, back: fn(&mut Lab)) {
+fn lose_what_the_consumer_has_read(lab: &mut Lab, prefix: &str, back: fn(&mut Lab)) {
     let loss = |lab: &Lab| {
         let log = Log::new(lab, "vm1", GROUP);
         log.cut(log.start_of_last(5 * TAIL));
     };
-    let verdict = lose_a_master_whose_consumer_is_ahead_of_the_slave(lab, "tail", loss, back).nothing_is_skipped(lab);
+    let verdict = lose_a_master_whose_consumer_is_ahead_of_the_slave(lab, prefix, loss, back).nothing_is_skipped(lab);
     assert!(!verdict.lost.is_empty(), "the master lost no message");
     all_logs_agree(lab);
 }
