@@ -193,10 +193,11 @@ impl World {
             }
             Repair::Begin(..) => {
                 let master = self.by_agent(seeker)?;
-                let before = master.log[..master.start].to_vec();
+                let (before, first) = (master.log[..master.start].to_vec(), master.messages().first().copied());
                 let store = &mut self.unit_mut(at, name).store;
                 store.begin(before);
-                store.is_emptied = false;
+                store.log.extend(first);
+                store.flush();
             }
             Repair::Queues { .. } => {
                 // The queues of the model take their offsets from the expired part of the log.
