@@ -5,7 +5,7 @@ use crate::{
     lab::{Agent, LONG, Lab, Sender, is_running, poll, until},
     rollout::with_file,
 };
-use std::{fs, thread};
+use std::{fs, process::Stdio};
 
 const TOPIC: &str = "Growing";
 const GROUP: &str = "broker-c";
@@ -39,20 +39,18 @@ pub fn an_interrupted_removal_is_taken_back_and_the_group_serves_again(lab: &mut
 pub fn a_group_is_removed_after_its_messages_were_read_and_no_send_fails(lab: &mut Lab) {
     let sender = Sender::start_with_defaults(lab, TOPIC, "shrinks", 100);
     sender.until_acknowledged(500);
-    let agents = &lab.agents;
-    let (ok, said) = thread::scope(|scope| {
-        let removes = scope.spawn(|| {
-            let output = agents[0].run(&["group", "remove", GROUP, "--yes", "-m", "less room"]);
-            (output.status.success(), String::from_utf8_lossy(&output.stdout).into_owned())
-        });
-        lab.until_reason("vm1", GROUP, "group-leaves");
-        let master = lab.broker(lab.master_of(GROUP), GROUP);
-        // Three topics' worth of sends go elsewhere, and nothing stops while "Grown" has not read the rest.
-        sender.until_acknowledged(6000);
-        assert!(lab.wait(master.runtime_info()).is_ok() && !removes.is_finished());
-        lab.receive_all(TOPIC, "Grown", &sender.stop_all_acknowledged());
-        removes.join().unwrap()
-    });
+    let mut removal = lab.agents[0].command(&["group", "remove", GROUP, "--yes", "-m", "less room"]);
+    let mut removal = removal.stdout(Stdio::piped()).spawn().unwrap();
+    lab.until_reason("vm1", GROUP, "group-leaves");
+    let master = lab.broker(lab.master_of(GROUP), GROUP);
+    // Three topics' worth of sends go elsewhere, and nothing stops while "Grown" has not read the rest.
+    sender.until_acknowledged(6000);
+    lab.wait(master.runtime_info()).unwrap();
+    assert_eq!(removal.try_wait().unwrap(), None);
+    lab.receive_all(TOPIC, "Grown", &sender.stop_all_acknowledged());
+    until(LONG, "the removal ends", || removal.try_wait().unwrap().is_some());
+    let output = removal.wait_with_output().unwrap();
+    let (ok, said) = (output.status.success(), String::from_utf8_lossy(&output.stdout));
     println!("    {}", said.trim_end().replace('\n', "\n    "));
     assert!(ok && said.contains("unread messages of broker-c: ") && said.contains("is out of the cluster"), "{said}");
     until(LONG, "no host has the group any more", || {

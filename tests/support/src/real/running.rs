@@ -60,7 +60,12 @@ impl RunningCluster {
 
     /// Runs a future to its end.
     pub fn wait<T>(&self, future: impl Future<Output = T>) -> T {
-        self.runtime.block_on(future)
+        self.runtime.block_on(async {
+            // The runtime has stood still. One turn sees that a broker has closed an idle connection, and the next one drops it.
+            tokio::task::yield_now().await;
+            tokio::task::yield_now().await;
+            future.await
+        })
     }
 
     /// Returns status and body of a GET from a host's agent.
