@@ -38,9 +38,11 @@ fn remedy(point: &Point) -> Option<(Option<HostName>, Command)> {
             None => ("rocketmq-agent confirm", Command::Confirm),
         },
         "group-leaves" => ("group recommission", Command::Recommission(group()?)),
-        "master-unreachable" | "master-empty" => {
-            ("group promote", Command::Promote { group: group()?, accept_stale: false })
+        "master-empty" => {
+            let accept_stale = point.next.iter().any(|advice| advice.contains("--accept-stale"));
+            ("group promote", Command::Promote { group: group()?, accept_stale })
         }
+        "master-unreachable" => ("group promote", Command::Promote { group: group()?, accept_stale: false }),
         "waits-for-new-master" => ("group promote", Command::Promote { group: group()?, accept_stale: true }),
         "waits-for-election" => ("group promote", Command::Promote { group: group()?, accept_stale: false }),
         "half-converted" => ("cluster convert controller", Command::Convert(Mode::Controller)),
