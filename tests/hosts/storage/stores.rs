@@ -14,6 +14,8 @@ use crate::{
 use std::{fs::File, os::unix::fs::FileExt, time::Duration};
 
 const GROUP: &str = "broker-a";
+/// The first byte of a message's time of birth. No checksum covers it, so the scrub cannot tell which copy is right.
+const BORN_AT: u64 = 40;
 pub const ROCKSDB: &str = "storeType = \"defaultRocksDB\"";
 
 pub fn an_emptied_store_does_not_start_as_master_while_the_slave_is_off(lab: &mut Lab) {
@@ -119,7 +121,7 @@ pub fn diverged_survives_restarts_of_both_agents_and_a_longer_log(lab: &mut Lab)
     };
     drop(Workload::start(lab, "diverged"));
     let slave = Log::new(lab, "vm2", GROUP);
-    let (at, file) = (slave.start_of_last(10) + crate::losses::BODY, slave.files().swap_remove(0).1);
+    let (at, file) = (slave.start_of_last(10) + BORN_AT, slave.files().swap_remove(0).1);
     File::options().write(true).open(file).unwrap().write_all_at(b"?", at).unwrap();
     restart_agents(lab);
     until_diverged(lab);
