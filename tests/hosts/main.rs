@@ -125,6 +125,7 @@ fn bench() -> Vec<Suite<Lab>> {
 fn more() -> Vec<Suite<Lab>> {
     [
         aged::suites,
+        aged::of_copies,
         aged::of_timers,
         patching::suites,
         custody::suites,

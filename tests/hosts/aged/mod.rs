@@ -110,6 +110,12 @@ pub fn suites() -> Vec<Suite<Lab>> {
             queues::a_deleted_topic_leaves_the_slave_without_a_restart,
             queues::a_topic_that_outgrew_its_old_end_heals_under_load,
         ),
+    ]
+}
+
+/// The suites about new copies, and about members that return late.
+pub fn of_copies() -> Vec<Suite<Lab>> {
+    vec![
         suite!(
             "full",
             readme("5.5.0").with_disks(2),
