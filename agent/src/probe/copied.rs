@@ -23,6 +23,8 @@ const RARELY: Duration = Duration::from_secs(600);
 /// The time after which a copy is overdue. A slave copies once a minute, first a minute after its start.
 const COPIED_WITHIN: Duration = Duration::from_secs(150);
 
+type Names = BTreeSet<String>;
+
 struct CopyCheck {
     pid: u32,
     again: Instant,
@@ -49,9 +51,9 @@ impl Copied {
         if looked.again <= now {
             looked.again = now + EVERY;
             // A broker that does not answer is reported elsewhere.
-            if let Ok((missing, names)) = not_copied(client, expected).await {
-                looked.again = now + pause(names, missing.len());
-                looked.missing = since(&looked.missing, missing, now);
+            if let Ok((own, of_master)) = lists(client, expected).await {
+                looked.missing = missing(&looked.missing, &own, of_master.as_ref(), now);
+                looked.again = now + pause(of_master.map_or(0, |all| all.len()), looked.missing.len());
             }
         }
         let late = looked.missing.iter().filter(|(_, since)| now.duration_since(**since) >= COPIED_WITHIN);
@@ -66,23 +68,30 @@ fn pause(names: usize, missing: usize) -> Duration {
     if missing > 0 { EVERY } else { PER_NAME.saturating_mul(names).clamp(EVERY, RARELY) }
 }
 
-fn since(before: &BTreeMap<String, Instant>, missing: BTreeSet<String>, now: Instant) -> BTreeMap<String, Instant> {
-    missing.into_iter().map(|name| (name.clone(), before.get(&name).copied().unwrap_or(now))).collect()
+/// Returns since when the slave lacks each name. It may have copied some just before its master fell silent.
+fn missing(
+    before: &BTreeMap<String, Instant>,
+    own: &Names,
+    of_master: Option<&Names>,
+    now: Instant,
+) -> BTreeMap<String, Instant> {
+    let due: Vec<&String> = of_master.map_or_else(|| before.keys().collect(), Vec::from_iter);
+    let lacking = due.into_iter().filter(|name| !own.contains(*name));
+    lacking.map(|name| (name.clone(), before.get(name).copied().unwrap_or(now))).collect()
 }
 
-/// Returns the names that the slave lacks, and how many its master has.
-async fn not_copied(client: &Client, expected: &ExpectedBroker) -> Result<(BTreeSet<String>, usize), RemotingError> {
-    let Some(master) = expected.master() else { return Ok((BTreeSet::new(), 0)) };
+/// Returns the names that the slave has, and those of its master if that answers.
+async fn lists(client: &Client, expected: &ExpectedBroker) -> Result<(Names, Option<Names>), RemotingError> {
+    let Some(master) = expected.master() else { return Ok((Names::new(), Some(Names::new()))) };
     let (own, master) = join!(
         known(client, expected.client_address.to_string(), expected),
         known(client, master.address.to_string(), expected)
     );
-    let master = master?;
-    Ok((&master - &own?, master.len()))
+    Ok((own?, master.ok()))
 }
 
 /// Returns the topics and consumer groups that users created on a broker.
-async fn known(client: &Client, address: String, expected: &ExpectedBroker) -> Result<BTreeSet<String>, RemotingError> {
+async fn known(client: &Client, address: String, expected: &ExpectedBroker) -> Result<Names, RemotingError> {
     let broker = Broker::new(client, address, TIMEOUT);
     let is_users = |topic: &String| is_of_users(topic, &expected.cluster, [expected.group.as_str()].into_iter());
     let topics = broker.names(RequestCode::GetAllTopicConfig).await?.filter(is_users);
@@ -94,6 +103,16 @@ async fn known(client: &Client, address: String, expected: &ExpectedBroker) -> R
 mod tests {
     use super::*;
 
+    fn set(letters: &str) -> Names {
+        letters.chars().map(String::from).collect()
+    }
+
+    #[test]
+    fn beside_a_lost_master_only_what_was_never_copied_stays_missing() {
+        let before = missing(&BTreeMap::new(), &set(""), Some(&set("AB")), Instant::now());
+        assert_eq!(missing(&before, &set("A"), None, Instant::now()).into_keys().collect::<Names>(), set("B"));
+    }
+
     #[test]
     fn long_lists_are_read_less_often_unless_something_is_missing() {
         let pauses =
@@ -104,9 +123,8 @@ mod tests {
     #[test]
     fn what_is_missing_still_is_so_since_it_was_first_seen() {
         let (first, later) = (Instant::now(), Instant::now() + COPIED_WITHIN);
-        let set = |names: &[&str]| names.iter().map(|name| (*name).to_owned()).collect::<BTreeSet<_>>();
-        let before = since(&BTreeMap::new(), set(&["A", "B"]), first);
-        let after = since(&before, set(&["B", "C"]), later);
+        let before = missing(&BTreeMap::new(), &set(""), Some(&set("AB")), first);
+        let after = missing(&before, &set("A"), Some(&set("ABC")), later);
         assert_eq!(after.into_iter().collect::<Vec<_>>(), [("B".to_owned(), first), ("C".to_owned(), later)]);
     }
 }
