@@ -43,10 +43,13 @@ pub fn no_power_gets_past_the_switch(lab: &mut Lab) {
         "stop vm2/namesrv",
         "group switchover broker-a --yes",
         "host drain vm2 --yes",
+        "group remove broker-b --dry-run",
+        "upgrade 5.5.1 --source /opt/rocketmq.zip --dry-run",
         "host can-reboot",
     ] {
         let said = vm1.exec(&["sh", "-c", &format!("rocketmq-agent {words}")]);
         assert!(!said.status.success(), "{words}: {said:?}");
+        assert!(!words.ends_with("--dry-run") || said.status.code() == Some(1), "{words}: {said:?}");
     }
     vm2.ok(&["systemctl", "stop", "rocketmq-broker-a"]);
     until_it_would_have_acted(lab, "vm1");

@@ -31,6 +31,7 @@ const PATIENCE: Duration = Duration::from_secs(150);
 impl Committed {
     /// Prints the preview of a request, and returns its plan.
     pub async fn plan(&self, request: &Request) -> anyhow::Result<Plan> {
+        self.has_hands_on(!matches!(request, Request::Drain { .. })).await?;
         let (plan, placement) = (self.judge(request, &[], say).await?, self.document().placement());
         sole_topics::warn(&self.topology()?, placement, &plan.drains(placement)).await?;
         Ok(plan)

@@ -151,7 +151,7 @@ impl Committed {
     }
 
     /// Refuses an operation while an agent would not do its part.
-    async fn has_hands_on(&self, needs_all_instances: bool) -> anyhow::Result<()> {
+    pub async fn has_hands_on(&self, needs_all_instances: bool) -> anyhow::Result<()> {
         let Ok(report) = self.report().await else { return Ok(()) };
         let stranger = adoption::stranger(&report).filter(|_| needs_all_instances);
         match stranger.or_else(|| report.hands_off().as_ref().map(in_words)) {
