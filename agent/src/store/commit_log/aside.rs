@@ -58,6 +58,18 @@ fn read(files: &Files, range: Range<u64>) -> Result<(Vec<Entry>, u64), LogError>
     Ok((entries, next))
 }
 
+/// Returns the first message from the boundary `at` on that was stored after a time.
+fn first_later(files: &Files, mut at: u64, time: Timestamp) -> Result<Option<Entry>, LogError> {
+    while at < u64::MAX {
+        let (entries, next) = read(files, at..u64::MAX)?;
+        if let Some(first) = entries.into_iter().find(|it| it.stored_at > time) {
+            return Ok(Some(first));
+        }
+        at = next;
+    }
+    Ok(None)
+}
+
 /// Finds the messages that the other log lacks in a range of this host's log. A slave that went on replicating also has
 /// messages of the other log there. Without a time, all are late.
 ///
@@ -102,19 +114,8 @@ impl LocalLog {
     /// # Errors
     /// The log cannot be read.
     pub async fn first_time(&self, from: u64) -> Result<Option<Timestamp>, LogError> {
-        self.with(move |files| {
-            let mut at = from;
-            while at < u64::MAX {
-                let (entries, next) = read(files, at..u64::MAX)?;
-                // A placeholder has the time 0.
-                if let Some(first) = entries.iter().find(|it| it.stored_at.0 > 0) {
-                    return Ok(Some(first.stored_at));
-                }
-                at = next;
-            }
-            Ok(None)
-        })
-        .await
+        // A placeholder has the time 0.
+        self.with(move |files| Ok(first_later(files, from, Timestamp(0))?.map(|it| it.stored_at))).await
     }
 
     /// Returns the offset of the first message that was stored after a time. It reads one file, and the heads of later ones.
@@ -130,14 +131,7 @@ impl LocalLog {
                     break;
                 }
             }
-            while at < u64::MAX {
-                let (entries, next) = read(files, at..u64::MAX)?;
-                if let Some(first) = entries.iter().find(|it| it.stored_at > time) {
-                    return Ok(Some(first.offset));
-                }
-                at = next;
-            }
-            Ok(None)
+            Ok(first_later(files, at, time)?.map(|it| it.offset))
         })
         .await
     }
