@@ -100,9 +100,7 @@ impl Seeker<'_> {
             }
         }
         if !grant.unheard.is_empty() {
-            let mut all = branches::of(launch)?;
-            all.begin(self.facts.timeline, end, clock::now(), grant.unheard.clone());
-            branches::note(&launch.directory).write(&all)?;
+            branches::update(launch, |all| all.begin(self.facts.timeline, end, clock::now(), grant.unheard.clone()))?;
         }
         if let Some(timeline) = grant.joins {
             mark::join(launch, self.store, timeline, is_master.then(clock::now))?;

@@ -6,7 +6,7 @@ use crate::{
     store::{
         branches,
         commit_log::{Source, boundary, compare, departure, fork, lost_branch},
-        elected, state,
+        elected, mark, state,
     },
     supervise,
     sync::{self, LinkError, ledger::Ledger},
@@ -95,6 +95,7 @@ impl Seeker<'_> {
         Ok(Notes {
             is_unclean,
             reached: admission.reached(name).unwrap_or_default(),
+            in_sync_end: mark::in_sync_end(self.launch),
             lacks,
             branches: branches::of(self.launch).unwrap_or_default(),
             keeps_place: admission.keeps_place(name),

@@ -166,7 +166,7 @@ impl<S: Supervisor> Reconciler<S> {
     pub(super) fn note_in_sync(&mut self, goal: &Goal, instance: &InstanceReport) {
         let slave = goal.desired.instance(&instance.instance).filter(|it| it.launch.role == Role::Slave);
         let slave = slave.filter(|_| self.master_ends.is_reached(instance));
-        if let Some(Err(error)) = slave.map(|slave| mark::is_in_sync(&slave.launch)) {
+        if let Some(Err(error)) = slave.map(|slave| mark::is_in_sync(&slave.launch, instance.max_offset)) {
             warn!(instance = %instance.instance, "{}: {:#}", instance.instance, anyhow::Error::from(error));
         }
     }

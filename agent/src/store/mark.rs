@@ -1,6 +1,10 @@
 //! The agent's note about a store: which broker it belongs to, and which timeline of the group.
 
-use super::{branches, notes::Note, state::StoreError};
+use super::{
+    branches,
+    notes::{self, Note},
+    state::StoreError,
+};
 use crate::host::{clock, files};
 use rocketmq_agent_domain::{
     desired::{
@@ -30,6 +34,7 @@ pub fn exists(launch: &Launch) -> bool {
 
 /// Records which broker a store belongs to. The timeline in an existing note stays.
 pub fn mark(launch: &Launch, identity: &StoreIdentity) -> Result<(), StoreError> {
+    let _lock = notes::lock(&launch.directory)?;
     let new = new(identity, FIRST);
     let before = read(launch)?.unwrap_or_else(|| new.clone());
     write(launch, &StoreMark { cluster: new.cluster, broker: new.broker, commit_log: new.commit_log, ..before })
@@ -46,6 +51,7 @@ pub fn join(
     timeline: u64,
     promoted_at: Option<Timestamp>,
 ) -> Result<(), StoreError> {
+    let _lock = notes::lock(&launch.directory)?;
     // A committed timeline outranks every branch.
     branches::note(&launch.directory).remove()?;
     write(launch, &StoreMark { promoted_at, ..new(identity, timeline) })
@@ -55,23 +61,26 @@ pub fn join(
 ///
 /// # Errors
 /// The note cannot be read or written.
-pub fn is_in_sync(launch: &Launch) -> Result<(), StoreError> {
-    match read(launch)? {
-        Some(mark) if mark.in_sync_at.is_none_or(|at| clock::now().since(at) >= NOTED_EVERY) => {
-            write(launch, &StoreMark { in_sync_at: Some(clock::now()), ..mark })
-        }
-        _ => Ok(()),
+pub fn is_in_sync(launch: &Launch, end: Option<u64>) -> Result<(), StoreError> {
+    let is_due = |mark: &StoreMark| mark.in_sync_at.is_none_or(|at| clock::now().since(at) >= NOTED_EVERY);
+    let Some(mark) = read(launch)?.filter(is_due) else { return Ok(()) };
+    let _lock = notes::lock(&launch.directory)?;
+    // A start that has changed the note meanwhile knows better.
+    if read(launch)?.as_ref() != Some(&mark) {
+        return Ok(());
     }
+    write(launch, &StoreMark { in_sync_at: Some(clock::now()), in_sync_end: end, ..mark })
 }
 
 /// Records that a slave may lack messages until it is in sync again. This is the case when it starts with an empty
-/// store, or after a power loss, which can destroy data not yet on disk.
+/// or older store, or after a power loss, which can destroy data not yet on disk.
 ///
 /// # Errors
 /// The note cannot be read or written.
 pub fn may_lack_messages(launch: &Launch) -> Result<(), StoreError> {
+    let _lock = notes::lock(&launch.directory)?;
     match read(launch)?.filter(|mark| mark.in_sync_at.is_some()) {
-        Some(mark) => write(launch, &StoreMark { in_sync_at: None, ..mark }),
+        Some(mark) => write(launch, &StoreMark { in_sync_at: None, in_sync_end: None, ..mark }),
         None => Ok(()),
     }
 }
@@ -81,6 +90,11 @@ pub fn may_lack_messages(launch: &Launch) -> Result<(), StoreError> {
 pub fn of_slave(launch: &Launch) -> (Option<u64>, Option<Timestamp>) {
     let mark = read(launch).ok().flatten();
     mark.map_or((None, None), |mark| (Some(mark.timeline), mark.in_sync_at))
+}
+
+/// Returns where a slave's log ended when it was last in sync.
+pub fn in_sync_end(launch: &Launch) -> Option<u64> {
+    read(launch).ok()??.in_sync_end
 }
 
 /// Returns the file that exists until a broker on a new store has the users, and a master the topics, of the others.
@@ -101,6 +115,7 @@ fn new(identity: &StoreIdentity, timeline: u64) -> StoreMark {
         timeline,
         promoted_at: None,
         in_sync_at: None,
+        in_sync_end: None,
     }
 }
 

@@ -5,13 +5,40 @@ use super::state::StoreError;
 use crate::host::files::{self, Doing};
 use serde::{Serialize, de::DeserializeOwned};
 use std::{
-    fs, io,
+    fs::{self, File, TryLockError},
+    io,
     marker::PhantomData,
     path::{Path, PathBuf},
+    thread,
+    time::{Duration, Instant},
 };
 
 /// The folder of the notes, in an instance's folder or in the agent's state folder.
 const FOLDER: &str = "notes";
+
+/// The longest wait for another writer, which flushes one small file.
+const PATIENCE: Duration = Duration::from_secs(20);
+
+/// Takes the lock under which a store's notes are read and written back. A start does that in a process of its own.
+pub(super) fn lock(home: &Path) -> Result<File, StoreError> {
+    let path = home.join(FOLDER).join("lock");
+    make_folder_of(&path)?;
+    let (file, began) = (files::open_private(&path)?, Instant::now());
+    loop {
+        match file.try_lock() {
+            Ok(()) => return Ok(file),
+            Err(TryLockError::WouldBlock) if began.elapsed() < PATIENCE => thread::sleep(Duration::from_millis(5)),
+            Err(error) => return Err(files::failed(Doing::Write, &path)(error.into()).into()),
+        }
+    }
+}
+
+fn make_folder_of(path: &Path) -> Result<(), StoreError> {
+    if let Some(folder) = path.parent().filter(|folder| !folder.is_dir()) {
+        files::make_directory(folder, 0o755, None)?;
+    }
+    Ok(())
+}
 
 /// The place of a note with a `T` in it.
 #[derive(Debug)]
@@ -47,9 +74,7 @@ impl<T: Serialize + DeserializeOwned> Note<T> {
     pub fn write(&self, content: &T) -> Result<(), StoreError> {
         let text = rocketmq_agent_domain::language::in_both(|| serde_json::to_vec(content));
         let text = text.map_err(|source| StoreError::Damaged { path: self.path.clone(), source })?;
-        if let Some(folder) = self.path.parent().filter(|folder| !folder.is_dir()) {
-            files::make_directory(folder, 0o755, None)?;
-        }
+        make_folder_of(&self.path)?;
         Ok(files::write_file(&self.path, &text, 0o644, None)?)
     }
 
@@ -71,6 +96,19 @@ impl<T: Serialize + DeserializeOwned> Note<T> {
 #[allow(clippy::unwrap_used)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn writers_under_the_lock_lose_no_change() {
+        let home = tempfile::tempdir().unwrap();
+        let note = Note::<u64>::new(home.path(), "count");
+        note.write(&0).unwrap();
+        let count = || {
+            let _lock = lock(home.path()).unwrap();
+            note.write(&(note.read().unwrap().unwrap() + 1)).unwrap();
+        };
+        thread::scope(|scope| (0..8).for_each(|_| drop(scope.spawn(count))));
+        assert_eq!(note.read().unwrap(), Some(8));
+    }
 
     #[test]
     fn a_note_is_missing_whole_or_an_error() {

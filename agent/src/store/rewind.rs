@@ -1,18 +1,15 @@
 //! The note that orders a master's consumers back to a fork. `converge::rewind` carries it out.
 
-use super::{notes::Note, state::StoreError};
+use super::{
+    notes::{self, Note},
+    state::StoreError,
+};
 use rocketmq_agent_domain::{
     admission::rewind::{HeldRewind, Rewind},
     desired::launch::Launch,
     vocabulary::{Cause, Role},
 };
-use std::{
-    path::Path,
-    sync::{Mutex, PoisonError},
-};
-
-/// Orders come from several tasks. A start has a process of its own, but gives its order only while no broker runs.
-static WRITER: Mutex<()> = Mutex::new(());
+use std::path::Path;
 
 fn note(home: &Path) -> Note<Rewind> {
     Note::new(home, "rewind")
@@ -28,7 +25,7 @@ pub fn read(home: &Path) -> Option<Rewind> {
 /// # Errors
 /// The note cannot be written.
 pub fn order(home: &Path, rewind: Rewind) -> Result<(), StoreError> {
-    let _turn = WRITER.lock().unwrap_or_else(PoisonError::into_inner);
+    let _lock = notes::lock(home)?;
     note(home).write(&rewind.after(read(home)))
 }
 
@@ -37,7 +34,7 @@ pub fn order(home: &Path, rewind: Rewind) -> Result<(), StoreError> {
 /// # Errors
 /// The note cannot be written.
 pub fn advance(home: &Path, seen: &Rewind, next: Option<&Rewind>) -> Result<(), StoreError> {
-    let _turn = WRITER.lock().unwrap_or_else(PoisonError::into_inner);
+    let _lock = notes::lock(home)?;
     match next {
         _ if next == Some(seen) || read(home).as_ref() != Some(seen) => Ok(()),
         Some(next) => note(home).write(next),

@@ -141,6 +141,7 @@ pub fn of_copies() -> Vec<Suite<Lab>> {
             "returns",
             readme("5.5.0"),
             returns::an_emptied_slave_is_stale_while_its_master_is_lost,
+            returns::so_is_a_slave_whose_store_is_an_older_copy,
             returns::what_an_old_master_acknowledges_behind_the_retention_is_delivered_again,
         ),
         suite!("late-agent", readme("5.5.0"), rewinds::an_agent_that_starts_late_replays_nothing_unasked),

@@ -9,14 +9,34 @@ use crate::{
     real::{LONG, until},
     vm::DATA,
 };
+use std::time::Duration;
 
 /// The note that it was in sync lies beside the store, and a promotion trusts it.
 pub fn an_emptied_slave_is_stale_while_its_master_is_lost(lab: &mut Lab) {
     create(lab, GROUP, "Stray");
     send(lab, GROUP, "Kept", "before", 5);
     until(LONG, "the slave is in sync", || lab.instance("vm2", GROUP).is_ok_and(|it| it.in_sync_at.is_some()));
+    is_stale_after(lab, "rm -r store/*");
+}
+
+pub fn so_is_a_slave_whose_store_is_an_older_copy(lab: &mut Lab) {
+    while_stopped(lab, "cp -a store /root/older");
+    lab.vm("vm2").ok(&["systemctl", "start", "rocketmq-agent", "rocketmq-broker-a"]);
+    lab.until_ready();
+    send(lab, GROUP, "Kept", "later", 5);
+    let noted = || lab.instance("vm2", GROUP).ok().and_then(|it| it.in_sync_at);
+    let sent = lab.report("vm2").unwrap().at + Duration::from_secs(15);
+    until(LONG, "the note is renewed", || noted() > Some(sent));
+    is_stale_after(lab, "rm -r store/*; cp -a /root/older/. store");
+}
+
+fn while_stopped(lab: &mut Lab, script: &str) {
     lab.vm("vm2").ok(&["systemctl", "stop", "rocketmq-agent", "rocketmq-broker-a"]);
-    lab.vm("vm2").ok(&["sh", "-c", &format!("rm -r /{DATA}/{GROUP}/store/*; sync")]);
+    lab.vm("vm2").ok(&["sh", "-ec", &format!("cd /{DATA}/{GROUP}; {script}; sync")]);
+}
+
+fn is_stale_after(lab: &mut Lab, script: &str) {
+    while_stopped(lab, script);
     ["vm2", "vm1"].iter().for_each(|host| lab.vm(host).power_off());
     lab.vm("vm2").boot();
     lab.until_reason("vm2", GROUP, "waits-for-config-host");

@@ -137,6 +137,7 @@ mod tests {
             timeline: 1,
             promoted_at: None,
             in_sync_at: None,
+            in_sync_end: None,
         })
     }
 

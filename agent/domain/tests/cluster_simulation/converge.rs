@@ -110,7 +110,8 @@ impl World {
         rollout::excuse_pending_restart(&mut report);
         health::drained::judge(host.drained(), instance, facts, (clock, |_| String::new()), &mut report);
         if report.role == Role::Slave && self.hosts[at].agent.master_ends.is_reached(&report) {
-            self.unit_mut(at, name.as_str()).store.in_sync_at = Some(clock);
+            let store = &mut self.unit_mut(at, name.as_str()).store;
+            (store.in_sync_at, store.in_sync_end) = (Some(clock), report.max_offset);
         }
         if let Some(cause) = report.reasons.iter().find(|cause| SLAVE_AHEAD.is(cause)) {
             self.keep_apart(at, name.as_str(), report.role, cause);

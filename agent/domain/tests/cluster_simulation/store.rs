@@ -64,6 +64,7 @@ pub struct Store {
     /// Its id among the controllers.
     pub id: Option<u64>,
     pub in_sync_at: Option<Timestamp>,
+    pub in_sync_end: Option<u64>,
     pub promoted_at: Option<Timestamp>,
     /// It was promoted, and has taken no sends since.
     pub is_promoted: bool,

@@ -92,12 +92,19 @@ fn store_under_jvm(world: &mut World, Pair { group, master, slave }: &Pair) -> C
     Ok(())
 }
 
-/// The slave boots with an emptied store, or after a power loss, and its master is lost.
+/// The slave boots with an emptied or older store, or after a power loss, and its master is lost.
 fn emptied_slave(world: &mut World, Pair { group, master, slave }: &Pair) -> Checked {
-    let is_emptied = world.random.bool();
-    world.switch_off(*slave, is_emptied);
-    if is_emptied {
-        world.unit_mut(*slave, group).store.empty();
+    let kept = world.random.bool().then(|| world.random.usize(0..2));
+    world.switch_off(*slave, kept.is_some());
+    let store = &mut world.unit_mut(*slave, group).store;
+    match kept {
+        // Releases up to 0.2.0 noted no end.
+        Some(0) => {
+            store.empty();
+            store.in_sync_end = None;
+        }
+        Some(length) => drop(store.cut(length)),
+        None => store.in_sync_end = None,
     }
     world.switch_off(*master, true);
     world.boot(*slave);

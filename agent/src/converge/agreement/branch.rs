@@ -36,11 +36,8 @@ pub(super) async fn settle(
         BranchStep::RestartSlave => return Ok(slave.rejoin().await?),
         BranchStep::Close => {}
     }
-    let mut all = branches::of(launch)?;
     // The master may have ended meanwhile, and begun another branch.
-    if all.forks(host) == forks {
-        all.close(host);
-        branches::note(&launch.directory).write(&all)?;
+    if branches::update(launch, |all| (all.forks(host) == forks).then(|| all.close(host)))?.is_some() {
         info!(instance = %launch.instance, "{}: its slave on {host} follows its timeline", launch.instance);
     }
     Ok(())

@@ -127,7 +127,7 @@ impl Attempt<'_> {
             return if is_to_stop { Err(Halt::Again) } else { Ok(Grant::plain(partner, Grounds::Runs)) };
         }
         // Before any wait, because a person may promote it meanwhile.
-        if self.facts.role() == Role::Slave && (notes.is_unclean || !ask!(self, Question::HasMessages, Flag)?) {
+        if self.facts.role() == Role::Slave && self.may_lack_messages(&notes)? {
             self.perform(Note::MayLackMessages)?;
         }
         // A clone has the name, the secret and the stores of its original. Its slave would acknowledge in that one's place.

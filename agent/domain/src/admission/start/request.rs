@@ -204,6 +204,8 @@ pub struct Notes {
     pub is_unclean: bool,
     /// How far its log once reached on the disk as a master's; 0 if that is unknown.
     pub reached: u64,
+    /// Where its log ended when it was last in sync as a slave's.
+    pub in_sync_end: Option<u64>,
     /// Why the other member is known to have other or more messages.
     pub lacks: Option<Cause>,
     pub branches: Branches,

@@ -2,7 +2,7 @@
 //! set aside: `docs/decisions/0085-branches.md`.
 
 use super::{
-    Failure, Note, Peer, Question, Removal, Repair,
+    Failure, Note, Notes, Peer, Question, Removal, Repair,
     attempt::{Attempt, Flow, Halt},
     master::grounds_after,
 };
@@ -70,6 +70,19 @@ impl Attempt<'_> {
         self.perform(Repair::Truncate(fork, branch.queues))?;
         let own = self.log()?;
         Ok(given_up.map_or(self.check_slave(peer, own, other)?, Grounds::Rejoined))
+    }
+
+    /// Returns whether the store may no longer have what it had when it was last in sync.
+    pub(super) fn may_lack_messages(&mut self, notes: &Notes) -> Flow<bool> {
+        if notes.is_unclean || !ask!(self, Question::HasMessages, Flag)? {
+            return Ok(true);
+        }
+        let Some(end) = notes.in_sync_end else { return Ok(false) };
+        match ask!(self, Question::Log, Extent) {
+            // A log that cannot be read is repaired later.
+            Err(Halt::Failure(_)) => Ok(true),
+            log => log.map(|log| log.end < end),
+        }
     }
 
     pub(super) fn check_slave(&mut self, peer: &Peer, mut own: Extent, other: &Extent) -> Flow<Grounds> {
