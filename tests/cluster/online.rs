@@ -164,9 +164,8 @@ pub fn a_master_goes_on_alone_and_waits_again_when_its_slave_is_back(lab: &mut L
     lab.until_reason("vm1", "broker-a", "sync-lowered");
     let verbose = lab.get("vm1", "/readyz?verbose").unwrap();
     let status = String::from_utf8(lab.agents[0].run(&["status"]).stdout).unwrap();
-    for text in [&verbose.1, &status] {
-        assert!(text.contains("it acknowledges sends without its slave (inSyncReplicas = 1)"), "{text}");
-    }
+    assert!(verbose.1.contains("it acknowledges sends without its slave (inSyncReplicas = 1)"), "{}", verbose.1);
+    assert!(status.contains("sync-lowered") && status.contains("broker-a get only 1 copy"), "{status}");
     let report = lab.instance("vm1", "broker-a").unwrap();
     let differs = report.reasons.iter().chain(&report.warnings).any(|it| CONFIG_DIFFERS.is(it));
     assert!(!differs && !report.restart_pending, "{report:?}");
