@@ -2,7 +2,7 @@
 
 use crate::{
     claims,
-    lab::{LONG, Lab, NO_TIMERS, is_running, kill_9, made, poll, root, until, with_broker_options},
+    lab::{LONG, Lab, is_running, kill_9, made, poll, root, until},
     real::runner::Suite,
 };
 use rocketmq_agent::rocketmq::remoting::{OutgoingMessage, SendStatus, TopicConfig};
@@ -35,13 +35,9 @@ pub fn suites() -> [Suite<Lab>; 2] {
 /// Returns a master on vm1 and its slave on vm2.
 fn one_group(number: u16, version: &'static str) -> Lab {
     let lab = Lab::new(number, version, "2m-2s-async", 2, crate::SMALL_FILES);
-    let mut file = fs::read_to_string(lab.cluster_file()).unwrap().replace("[rocketmq]", "groups = 1\n[rocketmq]");
-    if has_pop(&lab) {
-        // POP needs the timer wheel, which needs the optimising compiler.
-        file = with_broker_options(&file.replace(NO_TIMERS, ""), &["-Dtls.server.mode=disabled"]);
-    }
+    let file = fs::read_to_string(lab.cluster_file()).unwrap().replace("[rocketmq]", "groups = 1\n[rocketmq]");
     fs::write(lab.cluster_file(), file + LIMITS).unwrap();
-    lab
+    if has_pop(&lab) { lab.with_timer_wheels() } else { lab }
 }
 
 fn has_pop(lab: &Lab) -> bool {

@@ -145,7 +145,7 @@ pub fn more() -> Vec<Suite<Lab>> {
         },
         Suite {
             name: "upgrade-4.9.4",
-            lab: || Lab::new(16, "4.9.4", "2m-2s-sync", 2, SMALL_FILES),
+            lab: || Lab::new(16, "4.9.4", "2m-2s-sync", 2, SMALL_FILES).with_timer_wheels(),
             claims: claims![Lab:
                 claims::one_file_brings_up_two_namesrvs_and_four_brokers_in_sync,
                 upgrades::what_is_to_know_before_another_release_is_said_on_the_way_there_and_back,
@@ -175,8 +175,16 @@ pub fn more() -> Vec<Suite<Lab>> {
             ],
         },
         Suite {
+            name: "late-timers",
+            lab: || Lab::new(39, "5.5.1", "2m-2s-sync", 2, bad_change::IN_TURN).with_timer_wheels().with_secret(),
+            claims: claims![Lab:
+                claims::one_file_brings_up_two_namesrvs_and_four_brokers_in_sync,
+                upgrades::timer_messages_that_come_after_the_commit_stop_the_way_back_until_they_are_given_up,
+            ],
+        },
+        Suite {
             name: "no-way-back",
-            lab: || Lab::new(40, "4.9.4", "2m-2s-sync", 2, bad_change::IN_TURN).with_secret(),
+            lab: || Lab::new(40, "4.9.4", "2m-2s-sync", 2, bad_change::IN_TURN).with_timer_wheels().with_secret(),
             claims: claims![Lab:
                 claims::one_file_brings_up_two_namesrvs_and_four_brokers_in_sync,
                 upgrades::a_store_with_timer_messages_does_not_go_back_to_4_x,
@@ -248,7 +256,7 @@ pub fn more() -> Vec<Suite<Lab>> {
         },
         Suite {
             name: "wiped-5.3.3",
-            lab: || Lab::new(32, "5.3.3", "2m-2s-sync", 2, SMALL_FILES).with_secret(),
+            lab: || Lab::new(32, "5.3.3", "2m-2s-sync", 2, SMALL_FILES).with_timer_wheels().with_secret(),
             claims: claims![Lab:
                 claims::one_file_brings_up_two_namesrvs_and_four_brokers_in_sync,
                 wiped::a_slave_that_its_release_wiped_is_no_master_before_it_has_its_topics_again,

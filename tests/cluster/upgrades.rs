@@ -184,3 +184,33 @@ pub fn a_store_with_timer_messages_does_not_go_back_to_4_x(lab: &mut Lab) {
     until(LONG, "the trial ends, and the release stays", || run(lab, "vm1", &["history"]).1.contains("but it stays"));
     assert_eq!(lab.report("vm1").unwrap().rocketmq.to_string(), "5.5.1");
 }
+
+/// The pause stands for the minutes between the commit and a broker's turn.
+pub fn timer_messages_that_come_after_the_commit_stop_the_way_back_until_they_are_given_up(lab: &mut Lab) {
+    let ok = |command: &[&str]| {
+        let (ok, said) = run(lab, "vm1", command);
+        assert!(ok, "{said}");
+    };
+    let all = || ["vm1", "vm2"].into_iter().filter_map(|host| lab.report(host).ok()).flat_map(|it| it.instances);
+    let has_gone_back = || all().any(|it| it.version.as_deref() == Some("V4_9_4"));
+    let older = lab.dir.join("older.toml").display().to_string();
+    let file = fs::read_to_string(lab.agents[0].config.with_file_name("cluster.toml")).unwrap();
+    fs::write(&older, file.replace("5.5.1", "4.9.4")).unwrap();
+    lab.create_topic("Timed");
+    lab.warm_up("Timed");
+    ok(&["pause", "-m", "look"]);
+    ok(&["apply", &older, "--yes", "-m", "back"]);
+    lab.send_with("Timed", "timed", 16, "TIMER_DELAY_SEC=3600");
+    ok(&["resume"]);
+    until(LONG, "the NameServers are back, and all brokers wait", || {
+        assert!(!has_gone_back());
+        let waits = all().filter_map(|it| it.rollout).map(|it| it.waits.map(|cause| cause.id == "unsafe-downgrade"));
+        waits.eq([Some(true); 4])
+    });
+    ok(&["status"]);
+    ok(&["pause", "-m", "look"]);
+    ok(&["rollback", "1", "--yes"]);
+    ok(&["apply", &older, "--yes", "--leave-unread", "-m", "anyway"]);
+    ok(&["resume"]);
+    until(LONG, "a broker goes back", has_gone_back);
+}

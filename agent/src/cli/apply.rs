@@ -26,7 +26,7 @@ use rocketmq_agent_domain::{
         Placement,
         lineage::{keeps_a_copy, keeps_who_hands_over},
     },
-    register::protocol::Protocol,
+    register::{document::Document, protocol::Protocol},
     vocabulary::{BrokerName, HostName, Role, Span},
 };
 use std::{
@@ -154,51 +154,95 @@ async fn commit(settings: &Settings, change: Change<'_>, how: &How) -> anyhow::R
             "各主机还没有就第一份文件达成一致"
         )),
         (None, Some(source)) => {
-            let hosts = Cluster::from_text(path, text.clone(), None)?.topology.hosts.len();
-            text!(
-                "this becomes the first document in {} (hosts: {hosts})\n",
-                "它将成为 {} 中的第一份文件，用于 {hosts} 台主机\n",
-                source.name
-            )
+            first_in(&source.name, Cluster::from_text(path, text.clone(), None)?.topology.hosts.len())
         }
-        (Some(_), Some(source)) if is_held => {
-            text!(
-                "{} is empty: the document that this host holds is stored there unchanged\n",
-                "这是这台主机所持有的，会原样放进 {}，那里还什么也没有\n",
-                source.name
-            )
-        }
+        (Some(_), Some(source)) if is_held => text!(
+            "{} is empty: the document that this host holds is stored there unchanged\n",
+            "这是这台主机所持有的，会原样放进 {}，那里还什么也没有\n",
+            source.name
+        ),
         (Some(_), None) if is_held => {
             say(text!("generation {generation} already has this file", "第 {generation} 代已经就是这个文件"))?;
             return Ok(exit_code::code(exit_code::OK));
         }
         (Some(held), _) => {
             let next = proposal::cluster(held, path, text.clone()).map_err(unwrapped)?;
-            let asked = client.status().await?.hosts;
-            if !next.placement.addresses.is_empty() {
-                all_speak(&asked, Protocol::TIMELINES)?;
-            }
-            if next.topology.named_groups.iter().any(|group| !group.topics_from.is_empty()) {
-                all_speak(&asked, Protocol::FENCES)?;
-            }
-            let has_key = |key| text.contains(key) && !held.document().text().contains(key);
-            if ["alone_on_4x", "after_updates"].into_iter().any(has_key) {
-                all_speak(&asked, Protocol::REBOOTS)?;
-            }
-            if next.topology.layers.has_exact_stores() || has_key("carry_from") {
-                all_speak(&asked, Protocol::ADOPTIONS)?;
-            }
-            let answers = |host: &HostName| asked.iter().any(|it| it.host == *host && it.state.is_some());
-            let before = held.document().placement();
-            leaving = unread::of_leaving(held.document(), &next).await;
-            if before.leaving(&next.placement).next().is_some() {
-                leaving.unknown.extend(check_copies(settings, (before, &next.placement), answers).await?);
-            }
+            leaving = check(settings, &client, held.document(), &next).await?;
             let lockout = lockout::warning(held.document(), &next, confirm_within.is_some()).await;
             (changes::between(held.document(), &next)? + &lockout).into()
         }
     };
     write!(io::stdout(), "{}", safe(&shown))?;
+    if let Some(code) = ask(&leaving, generation, &voters, how)? {
+        return Ok(code);
+    }
+    // The change is bound to what was shown: if somebody else was quicker, the agent refuses it.
+    let apply = Apply {
+        base: held.map(|held| held.mark().hash),
+        text,
+        author: author(),
+        message,
+        voters,
+        confirm_within,
+        leave_unread: leaving.is_waiver,
+        ..Apply::default()
+    };
+    send(&client, &apply, &apply.voters.without).await?;
+    if confirm_within.is_some() {
+        let words = text!(
+            "the change is reverted automatically, unless you run `rocketmq-agent confirm` in time",
+            "如果没有人及时执行 `rocketmq-agent confirm`，它会自行撤回"
+        );
+        say(words)?;
+    }
+    if how.wait {
+        let restart = Cluster::from_text(path, apply.text, None)?.topology.restart;
+        wait(status::own_agent(settings), generation, restart).await?;
+    }
+    Ok(exit_code::code(exit_code::OK))
+}
+
+fn first_in(source: &str, hosts: usize) -> Text {
+    text!(
+        "this becomes the first document in {source} (hosts: {hosts})\n",
+        "它将成为 {source} 中的第一份文件，用于 {hosts} 台主机\n"
+    )
+}
+
+/// Refuses a file that some agent cannot carry out, and returns what it would leave unread.
+async fn check(
+    settings: &Settings,
+    client: &Client,
+    held: &Document,
+    next: &Cluster,
+) -> anyhow::Result<unread::Leaving> {
+    let asked = client.status().await?.hosts;
+    if !next.placement.addresses.is_empty() {
+        all_speak(&asked, Protocol::TIMELINES)?;
+    }
+    if next.topology.named_groups.iter().any(|group| !group.topics_from.is_empty()) {
+        all_speak(&asked, Protocol::FENCES)?;
+    }
+    let has_key = |key| next.text.contains(key) && !held.text().contains(key);
+    if ["alone_on_4x", "after_updates"].into_iter().any(has_key) {
+        all_speak(&asked, Protocol::REBOOTS)?;
+    }
+    if next.topology.layers.has_exact_stores() || has_key("carry_from") {
+        all_speak(&asked, Protocol::ADOPTIONS)?;
+    }
+    let answers = |host: &HostName| asked.iter().any(|it| it.host == *host && it.state.is_some());
+    let before = held.placement();
+    let mut leaving = unread::of_leaving(held, next).await;
+    // An older agent could not read that document.
+    leaving.is_waiver &= asked.iter().all(|it| it.state.is_some()) && all_speak(&asked, Protocol::DOWNGRADES).is_ok();
+    if before.leaving(&next.placement).next().is_some() {
+        leaving.unknown.extend(check_copies(settings, (before, &next.placement), answers).await?);
+    }
+    Ok(leaving)
+}
+
+/// Warns and asks. Returns the exit status if the command ends here.
+fn ask(leaving: &unread::Leaving, generation: u64, voters: &Voters, how: &How) -> anyhow::Result<Option<ExitCode>> {
     for line in leaving.unread.iter().chain(&leaving.unknown) {
         say(text!("warning: {line}", "警告：{line}"))?;
     }
@@ -215,36 +259,14 @@ async fn commit(settings: &Settings, change: Change<'_>, how: &How) -> anyhow::R
                 "cannot ask without a terminal: use --yes to skip the question",
                 "没有可以询问的终端；--yes 不问就做"
             ));
-            return Ok(exit_code::code(exit_code::USAGE));
+            return Ok(Some(exit_code::code(exit_code::USAGE)));
         }
-        if !agrees(generation, &voters)? {
+        if !agrees(generation, voters)? {
             complain(text!("nothing was changed", "什么也没有改变"));
-            return Ok(exit_code::code(exit_code::FAILED));
+            return Ok(Some(exit_code::code(exit_code::FAILED)));
         }
     }
-    // The change is bound to what was shown: if somebody else was quicker, the agent refuses it.
-    let apply = Apply {
-        base: held.map(|held| held.mark().hash),
-        text,
-        author: author(),
-        message,
-        voters,
-        confirm_within,
-        ..Apply::default()
-    };
-    send(&client, &apply, &apply.voters.without).await?;
-    if confirm_within.is_some() {
-        let words = text!(
-            "the change is reverted automatically, unless you run `rocketmq-agent confirm` in time",
-            "如果没有人及时执行 `rocketmq-agent confirm`，它会自行撤回"
-        );
-        say(words)?;
-    }
-    if how.wait {
-        let restart = Cluster::from_text(path, apply.text, None)?.topology.restart;
-        wait(status::own_agent(settings), generation, restart).await?;
-    }
-    Ok(exit_code::code(exit_code::OK))
+    Ok(None)
 }
 
 /// Refuses a change that leaves a group without its messages. Returns a warning for each slave that may leave with some.

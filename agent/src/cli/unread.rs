@@ -43,10 +43,13 @@ pub(super) struct Leaving {
     pub(super) unread: Vec<Text>,
     /// One line for each group that could not be checked.
     pub(super) unknown: Vec<Text>,
+    /// Agreeing gives up what an older release would not read, and the document is to say so.
+    pub(super) is_waiver: bool,
 }
 
 pub(super) async fn of_leaving(held: &Document, next: &Cluster) -> Leaving {
-    let mut leaving = Leaving { unread: downgrade::obstacles(held, &next.topology).await, unknown: Vec::new() };
+    let unread = downgrade::obstacles(held, &next.topology).await;
+    let mut leaving = Leaving { is_waiver: !unread.is_empty(), unread, unknown: Vec::new() };
     let Ok(before) = held.topology() else { return leaving };
     for group in held.placement().group_names().difference(&next.placement.group_names()) {
         match unread_on(group, &before, held.placement()).await {

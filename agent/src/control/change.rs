@@ -115,7 +115,8 @@ fn document_for(state_dir: &Path, handle: &Handle, mut apply: Apply) -> Result<D
                 .map_err(|error| chain(&error));
         }
     };
-    proposal::document(&held, cluster.map_err(words)?, &apply.voters, (trial, intents), change).map_err(words)
+    let next = proposal::document(&held, cluster.map_err(words)?, &apply.voters, (trial, intents), change);
+    next.and_then(|next| Ok(if apply.leave_unread { next.leaving_unread()? } else { next })).map_err(words)
 }
 
 /// Refuses an edit during a trial, unless it brings an earlier file back.

@@ -85,6 +85,9 @@ pub struct Apply {
     /// A commit that begins, continues or ends an intent, instead of both.
     #[serde(default)]
     pub amendment: Option<Amendment>,
+    /// A person has given up what the file's releases cannot read.
+    #[serde(default)]
+    pub leave_unread: bool,
 }
 
 /// A change that leaves the cluster file as it is.

@@ -114,6 +114,7 @@ fn rollout_goal(goal: &Goal, desired: &Arc<Desired>) -> rollout::Goal {
             (false, None) => cluster.topology.restart,
         },
         paused: goal.config.paused.as_ref().map(paused),
+        leaves_unread: goal.held.as_ref().is_some_and(|it| it.document().leaves_unread()),
         order,
         hosts_of_slaves,
         agents,

@@ -336,7 +336,7 @@ impl Daemon {
                     distribution::distrust(&tried.distributions, &release.version.to_string());
                 }
                 let config = self.synced.as_ref().map_or_else(|| self.goal.config.clone(), Synced::report);
-                self.goal = Goal { config, account_problem: self.goal.account_problem.take(), ..next };
+                self.goal = Goal { config, held: entry, account_problem: self.goal.account_problem.take(), ..next };
                 self.followers.update(&self.settings, &self.goal);
                 self.names.update(&self.goal.cluster);
             }

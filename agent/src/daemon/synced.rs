@@ -115,8 +115,8 @@ fn begun(settings: &Settings, handle: Handle, own: Goal, claim: Claim) -> anyhow
             .unwrap_or_else(|| Goal { waits: Some(plan::finding::NO_DOCUMENT_YET.with(&[])), ..own }),
     };
     synced.look_at_file(settings);
-    let config = synced.report();
-    Ok((synced, Goal { config, ..goal }))
+    let (config, held) = (synced.report(), synced.held().cloned());
+    Ok((synced, Goal { config, held, ..goal }))
 }
 
 fn without_secret(settings: &Settings) -> ConfigReport {

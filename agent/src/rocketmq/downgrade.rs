@@ -8,7 +8,7 @@ use rocketmq_agent_domain::{
     language::Text,
     register::document::Document,
     topology::Topology,
-    vocabulary::{BrokerName, Line, chain},
+    vocabulary::{BrokerName, Line, Version, chain},
 };
 use std::{net::SocketAddr, time::Duration};
 
@@ -23,21 +23,27 @@ pub async fn obstacles(held: &Document, next: &Topology) -> Vec<Text> {
     let groups = held.placement().group_names();
     let mut lines = Vec::new();
     for group in groups.into_iter().filter(|group| now.version_of(group).is_5() && !next.version_of(group).is_5()) {
-        let version = next.version_of(group);
-        lines.extend(match of_group(held, &now, group).await {
-            Ok(found) => found.map(|what| {
-                text!(
-                    "{group} has {what}, which RocketMQ {version} cannot read",
-                    "{group} 有{what}，RocketMQ {version} 读不了"
-                )
-            }),
-            Err(why) => Some(text!(
-                "{group} may have data that RocketMQ {version} cannot read: {why}",
-                "{group} 可能有 RocketMQ {version} 读不了的数据：{why}"
-            )),
-        });
+        lines.extend(in_words(group.as_str(), next.version_of(group), of_group(held, &now, group).await));
     }
     lines
+}
+
+/// Returns why one running member of a group must not get this release of 4.x.
+pub async fn obstacle(broker: &Broker, group: &str, version: Version) -> Option<Text> {
+    in_words(group, version, of_broker(broker).await.map_err(|error| chain(&error)))
+}
+
+fn in_words(group: &str, version: Version, found: Result<Option<Text>, Text>) -> Option<Text> {
+    Some(match found.transpose()? {
+        Ok(what) => text!(
+            "{group} has {what}, which RocketMQ {version} cannot read",
+            "{group} 有{what}，RocketMQ {version} 读不了"
+        ),
+        Err(why) => text!(
+            "{group} may have data that RocketMQ {version} cannot read: {why}",
+            "{group} 可能有 RocketMQ {version} 读不了的数据：{why}"
+        ),
+    })
 }
 
 /// Asks the first member that answers. That is the master, if it runs.

@@ -2,6 +2,7 @@
 //! publishes [`Turns`]: the loop stops the instances that they name, and [`crate::converge`] fences their masters.
 //! The rules are in `rocketmq_agent_domain::rollout`.
 
+mod downgrades;
 mod orders;
 mod requests;
 mod sole_topics;
@@ -65,6 +66,8 @@ pub struct Goal {
     pub restart: Restart,
     /// Why nothing may move, if somebody paused the roll-out.
     pub paused: Option<Cause>,
+    /// A person has given up what an older release cannot read.
+    pub leaves_unread: bool,
     /// All instances, in the order of the roll-out.
     pub order: Vec<InstanceRef>,
     /// Whether sends to a master wait for its slave.
@@ -109,7 +112,7 @@ pub fn spawn(
     // Accept only answers made after this agent announced its turn.
     let peers = peers.with_patience(Patience { fresh: Duration::ZERO, ..Patience::default() });
     let (client, orders, looked) = (Client::new(TIMEOUT), (orders, Orders::default()), Instant::now());
-    let (heard, shutdowns, topics, refusals) = Default::default();
+    let (heard, shutdowns, topics, downgrades, refusals) = Default::default();
     let task = Task {
         path,
         record,
@@ -121,6 +124,7 @@ pub fn spawn(
         heard,
         shutdowns,
         topics,
+        downgrades,
         refusals,
         orders,
         changed,
@@ -143,6 +147,7 @@ struct Task {
     /// When each host last reported that it shuts down.
     shutdowns: BTreeMap<HostName, Instant>,
     topics: sole_topics::Looks,
+    downgrades: downgrades::Downgrades,
     /// Why a master's handover was refused, and when that was last found.
     refusals: BTreeMap<InstanceName, (Cause, Instant)>,
     /// The channel of new orders, and the orders being followed.
@@ -230,6 +235,8 @@ impl Task {
         };
         let (permission, has_backlog) = (self.permission().await, self.has_backlog().await);
         let unfit_heirs = self.unfit_heirs(goal).await;
+        let in_turn = self.record.as_ref().map(|it| &it.instance);
+        let unreadable = self.downgrades.unreadable(&self.client, goal, own, in_turn).await;
         // In a half-converted cluster, the controllers know only some groups.
         let moved = self.record.as_ref().and_then(|record| goal.desired.instance(&record.instance)?.broker.as_ref());
         let mut facts = Facts {
@@ -247,6 +254,7 @@ impl Task {
             has_backlog,
             sole_topics: Default::default(),
             unfit_heirs,
+            unreadable,
         };
         if self.record.is_none() {
             facts.sole_topics = self.topics.look(&self.client, &goal.desired, &facts).await;

@@ -26,6 +26,7 @@ fn task(dir: &Path) -> Task {
     let (turns, orders) = (watch::channel(Turns::default()).0, (mpsc::channel(1).1, Orders::default()));
     let (client, looked, heard) = (Client::new(TIMEOUT), Instant::now(), BTreeMap::new());
     Task {
+        downgrades: Default::default(),
         topics: Default::default(),
         refusals: BTreeMap::new(),
         path: dir.join("rollout.json"),

@@ -24,7 +24,9 @@ impl Protocol {
     pub const REBOOTS: Self = Self(7);
     /// Exact stores, `acl.carry_from`, the switch `hands-off`, and adoptions.
     pub const ADOPTIONS: Self = Self(8);
-    pub const OWN: Self = Self::ADOPTIONS;
+    /// `leave_unread` in a document.
+    pub const DOWNGRADES: Self = Self(9);
+    pub const OWN: Self = Self::DOWNGRADES;
 
     /// Returns the protocol of an agent that names none, from whether it reads timelines, fences, and names its boot.
     pub fn of_signs(signs: [bool; 3]) -> Self {

@@ -30,6 +30,11 @@ findings! {
         "‹run `rocketmq-agent restart {instance} --now` on {host} at a time of your choice›"
         => "它是唯一的主节点：没有它就没有谁接收消息",
         "‹选一个合适的时间，在 {host} 上 `rocketmq-agent restart {instance} --now`›";
+    DOWNGRADE: "unsafe-downgrade",
+        "it keeps the newer release: {why}",
+        "apply a cluster file with the newer release again. To give that data up: `rocketmq-agent restart {instance} --now` on {host}"
+        => "它保留较新的版本：{why}",
+        "重新应用写有较新版本的集群文件。如果要放弃这些数据：在 {host} 上 `rocketmq-agent restart {instance} --now`";
     HOST_BLOCKED: "host-blocked",
         "{host}: {of.what}", "‹{of.fix}›"
         => "{host} 停在一步：{of.what}", "‹{of.fix}›";

@@ -94,6 +94,9 @@ pub fn obstacle(verb: Verb, facts: &Facts<'_>, at: usize, phase: Phase) -> Optio
     if let Some(paused) = facts.paused {
         return Some(paused.clone());
     }
+    if let Some(why) = facts.unreadable.get(&me.instance).filter(|_| matches!(verb, Verb::Renew | Verb::Restart)) {
+        return Some(finding::DOWNGRADE.with(&[("why", why), ("instance", &me.instance), ("host", &me.host)]));
+    }
     let is_lost = instance_of(own, me).is_some_and(is_lost);
     if !is_lost && let Some(cause) = only_one(verb, me, facts) {
         return Some(cause);
@@ -171,6 +174,7 @@ pub(super) fn may_start_over(facts: &Facts<'_>, at: usize) -> bool {
     let mut peers = facts.order.iter().filter(|seat| seat.instance == me.instance && *seat != me);
     is_ordered
         && facts.paused.is_none()
+        && !facts.unreadable.contains_key(&me.instance)
         && facts.hosts.iter().all(|view| host_obstacle(facts.own, view).is_none())
         && peers.all(|seat| report(seat).is_some_and(|it| it.answers))
 }

@@ -9,6 +9,7 @@ use crate::{
         report::{HostReport, HostView, InstanceReport},
         turn::{Phase, Turn, Verb},
     },
+    language::Text,
     vocabulary::{Cause, Fact, InstanceName, Role, Timestamp},
 };
 use serde::{Deserialize, Serialize};
@@ -85,6 +86,8 @@ pub struct Facts<'f> {
     pub sole_topics: super::SoleTopics,
     /// For each elected master whose handover was refused: what its heirs still lack.
     pub unfit_heirs: BTreeMap<InstanceName, Cause>,
+    /// For each broker that is to get an older release: what that cannot read.
+    pub unreadable: BTreeMap<InstanceName, Text>,
 }
 
 /// The result of a step.

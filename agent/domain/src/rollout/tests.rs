@@ -98,6 +98,24 @@ fn those_that_were_elected_go_last_of_their_kind_and_a_master_hands_over_first()
     }
 }
 
+#[test]
+fn a_group_that_stores_during_its_drain_what_the_next_release_cannot_read_serves_on() {
+    let mut world = World::in_mode("2m-2s-sync", 2);
+    let group = (0..2000).find_map(|_| {
+        world.everybody_in_turn();
+        world.records().find(|it| it.phase == Phase::Draining).map(|it| it.instance.clone())
+    });
+    world.unreadable.insert(group.unwrap(), "timers".into());
+    for _ in 0..300 {
+        world.everybody_in_turn();
+        assert!(world.records().all(|it| it.phase != Phase::Stopping));
+    }
+    assert_eq!(world.records().count(), 0);
+    world.unreadable.clear();
+    (0..2000).for_each(|_| world.everybody_in_turn());
+    assert!(world.is_over());
+}
+
 /// Two groups of two members each.
 const TWO_ON_TWO: &str = "controller\ngroups = 2\nmembers = 2";
 

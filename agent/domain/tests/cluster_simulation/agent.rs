@@ -225,6 +225,7 @@ impl World {
             has_backlog: false,
             sole_topics: Default::default(),
             unfit_heirs: Default::default(),
+            unreadable: Default::default(),
         };
         let result = rollout::step(before.clone(), &facts, &host.agent.turns);
         let phase = |record: &Option<Record>| record.as_ref().map(|it| (it.instance.clone(), it.verb, it.phase));

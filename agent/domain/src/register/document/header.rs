@@ -22,6 +22,8 @@ pub(super) struct Header {
     pub trial: Option<Trial>,
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub intents: Vec<Intent>,
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub leave_unread: bool,
     pub change: Option<Change>,
     pub placement: Placement,
 }

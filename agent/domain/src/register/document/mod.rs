@@ -154,13 +154,12 @@ pub fn config_hosts(topology: &Topology) -> BTreeSet<HostName> {
 impl Document {
     /// Creates generation 1. It does not record where or when it was made, so equal files make equal documents.
     pub fn first(content: Content) -> Result<Self, DocumentError> {
-        Self::build(content, 1, 1, None, Vec::new(), BTreeSet::new(), None)
+        Self::build(content, None, 1, BTreeSet::new(), None)
     }
 
     /// Creates a change to this document.
     pub fn next(&self, content: Content, change: Change) -> Result<Self, DocumentError> {
-        let generation = self.generation() + 1;
-        Self::build(content, generation, self.epoch(), Some(self.hash()), self.line(), BTreeSet::new(), Some(change))
+        Self::build(content, Some(self), self.epoch(), BTreeSet::new(), Some(change))
     }
 
     /// Creates an override: a change that is committed without hosts that are gone for good. `after` is an epoch that
@@ -176,29 +175,38 @@ impl Document {
             return Err(DocumentError::Unsound("an override leaves at least one host out"));
         }
         let epoch = self.epoch().max(after.unwrap_or(0)) + 1;
-        Self::build(content, self.generation() + 1, epoch, Some(self.hash()), self.line(), without, Some(change))
+        Self::build(content, Some(self), epoch, without, Some(change))
+    }
+
+    /// Returns the same change, with which a person gives up what the file's releases cannot read.
+    pub fn leaving_unread(&self) -> Result<Self, DocumentError> {
+        Self::new(Header { leave_unread: true, ..self.0.header.clone() }, self.0.text.clone())
+    }
+
+    /// Returns whether a person has given that up. It holds until the file changes.
+    pub fn leaves_unread(&self) -> bool {
+        self.0.header.leave_unread
     }
 
     fn build(
         content: Content,
-        generation: u64,
+        parent: Option<&Self>,
         epoch: u64,
-        parent: Option<DocumentHash>,
-        openings: Vec<Opening>,
         without: BTreeSet<HostName>,
         change: Option<Change>,
     ) -> Result<Self, DocumentError> {
         let Content { text, placement, config_hosts, paused, trial, intents } = content;
         let header = Header {
-            generation,
+            generation: parent.map_or(0, Self::generation) + 1,
             epoch,
-            parent,
-            openings,
+            parent: parent.map(Self::hash),
+            openings: parent.map_or(Vec::new(), Self::line),
             without,
             config_hosts,
             paused,
             trial,
             intents,
+            leave_unread: parent.is_some_and(|it| it.leaves_unread() && it.text() == text),
             change,
             placement,
         };

@@ -135,3 +135,11 @@ fn a_document_says_who_paused_it_and_until_when_it_is_tried() {
     assert!(!first.to_string().contains("trial"), "older agents read what has none");
     assert!(Document::first(Content { trial, ..content("b") }).is_err());
 }
+
+#[test]
+fn what_is_given_up_for_one_file_is_not_given_up_for_the_next() {
+    let first = Document::first(content("a")).unwrap();
+    let waived = first.next(content("b"), change("back")).unwrap().leaving_unread().unwrap();
+    let stored = Document::try_from(String::from(waived)).unwrap();
+    assert_eq!(["b", "c"].map(|text| stored.next(content(text), change("on")).unwrap().leaves_unread()), [true, false]);
+}

@@ -50,6 +50,7 @@ pub struct World {
     pub has_backlog: bool,
     pub sole_topics: crate::rollout::SoleTopics,
     pub unfit_heirs: BTreeMap<InstanceName, Cause>,
+    pub unreadable: BTreeMap<InstanceName, crate::language::Text>,
 }
 
 impl World {
@@ -133,6 +134,7 @@ impl World {
         Self {
             sole_topics: Default::default(),
             unfit_heirs: BTreeMap::new(),
+            unreadable: BTreeMap::new(),
             order,
             agents,
             now: Timestamp(1),
@@ -245,6 +247,7 @@ impl World {
             has_backlog: self.has_backlog,
             sole_topics: self.sole_topics.clone(),
             unfit_heirs: self.unfit_heirs.clone(),
+            unreadable: self.unreadable.clone(),
         };
         let before = agent.record.take();
         let outcome = step(before.clone(), &facts, &agent.turns);
