@@ -58,18 +58,22 @@ struct Scene {
 }
 
 impl Scene {
-    fn new(aim: Aim, edit: Edit) -> Self {
-        let topology = read(FILE).unwrap();
+    fn at_rest(file: &str, world: World) -> Self {
+        let topology = read(file).unwrap();
         let (placement, config_hosts) = (place(&topology, None).unwrap(), config_hosts(&topology));
         let first =
-            Content { text: FILE.to_owned(), placement, config_hosts, paused: None, trial: None, intents: vec![] };
-        let hosts = World::new(2).agents.into_iter().map(|mut agent| {
+            Content { text: file.to_owned(), placement, config_hosts, paused: None, trial: None, intents: vec![] };
+        let hosts = world.agents.into_iter().map(|mut agent| {
             agent.truth.instances.iter_mut().for_each(|it| (it.answers, it.restart_pending) = (true, false));
             let host = agent.truth.host.clone();
             HostView { host, address: "".into(), report: Some(agent.truth), unknown_since: None, error: None }
         });
         let document = Document::first(first).unwrap();
-        let mut scene = Self { document, hosts: hosts.collect(), memory: Memory::default(), now: Timestamp(0) };
+        Self { document, hosts: hosts.collect(), memory: Memory::default(), now: Timestamp(0) }
+    }
+
+    fn new(aim: Aim, edit: Edit) -> Self {
+        let mut scene = Self::at_rest(FILE, World::new(2));
         scene.commit(Amendment {
             edit,
             intents: vec![Intent { asked: change(), aim, outcome: None }],

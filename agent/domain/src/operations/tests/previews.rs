@@ -11,9 +11,7 @@ use crate::{
 };
 
 fn idle() -> Scene {
-    let mut scene = switchover();
-    scene.commit(Amendment { edit: Edit::Nothing, intents: Vec::new(), message: "".into() });
-    scene
+    Scene::at_rest(FILE, World::new(2))
 }
 
 /// The brokers find 775 for `count`, and these signs of life.
@@ -99,4 +97,26 @@ fn an_upgrade_is_refused_once_a_broker_is_ill_or_a_host_silent() {
     scene.hosts[1].unknown_since = None;
     scene.instance(1, "broker-b").state = State::NotReady;
     assert!(matches!(outcome(&scene), Err(Halt::Refusal(_))));
+}
+
+#[test]
+fn of_several_slaves_the_heir_has_the_newest_timeline_then_was_in_sync_then_is_the_longest() {
+    let keys = "groups = 1\nslaves = 2";
+    let file = FILE.replace("[rocketmq]", &format!("{keys}\n[rocketmq]"))
+        + "[[host]]\nname = \"vm3\"\naddress = \"10.0.0.3\"\n";
+    let request = Request::Promote { group: "broker-a".parse().unwrap(), to: None, waived: Waived::default() };
+    for (worse, hosts) in
+        [(0, true, 9), (1, false, 9), (1, true, 4)].into_iter().flat_map(|it| [(it, [2, 3]), (it, [3, 2])])
+    {
+        let mut scene = Scene::at_rest(&file, World::in_mode(&format!("2m-2s-sync\n{keys}"), 3));
+        scene.hosts[0].unknown_since = Some(scene.now);
+        for (host, (timeline, was_in_sync, end)) in hosts.into_iter().zip([(1, true, 5), worse]) {
+            let it = scene.instance(usize::from(host), "broker-a");
+            (it.state, it.lag) = (State::NotReady, None);
+            (it.timeline, it.in_sync_at, it.max_offset) =
+                (Some(timeline), was_in_sync.then_some(Timestamp(1)), Some(end));
+        }
+        let plan = previewed(&scene, &request, None, &LifeSigns::default()).outcome.unwrap();
+        assert_eq!(plan.moves()[0].1, vm(hosts[0]), "{worse:?}");
+    }
 }
