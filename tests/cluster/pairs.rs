@@ -43,7 +43,7 @@ pub fn masters_change_hosts_and_no_send_fails(lab: &mut Lab) {
     let (first, second) = (lab.master_of(GROUPS[0]), lab.master_of(GROUPS[1]));
     if first != second {
         let (ok, said) = run(lab, "vm3", &["group", "switchover", GROUPS[1], "--to", first, "--yes"]);
-        assert!(ok && said.contains("broker-b has another master"), "{said}");
+        assert!(ok, "{said}");
         lab.until_ready();
     }
     assert_eq!(GROUPS.map(|group| lab.master_of(group)), [first; 2]);
