@@ -4,9 +4,10 @@
 use crate::{
     by_hand::run,
     elections,
-    lab::{Lab, Sender, signal},
+    lab::{LONG, Lab, Sender, signal, until},
     rollout,
 };
+use rocketmq_agent::rocketmq::remoting::OutgoingMessage;
 use rocketmq_agent_domain::vocabulary::Role;
 use rustix::process::Signal;
 use std::{collections::BTreeSet, fs};
@@ -87,16 +88,19 @@ pub fn the_whole_cluster_stops_and_starts_again_with_all_messages(lab: &mut Lab)
     lab.receive_all("Whole", "AfterTheStop", &sent);
 }
 
-/// The agent ends it, because it may have a successor. A client that is refused at once tries the other group.
+/// The agent fences it, because it may have a successor. A client that is refused at once tries the other group.
 pub fn a_master_that_reaches_nobody_refuses_sends_at_once(lab: &mut Lab) {
     let host = lab.master_of(GROUPS[0]);
     let other = if host == "vm1" { "vm2" } else { "vm1" };
     let broker = lab.broker(host, GROUPS[0]);
+    let send = || lab.wait(broker.send(OutgoingMessage::new(TOPIC, 0, "cut off")));
+    lab.create_topic(TOPIC);
+    send().unwrap();
     let mut frozen = vec![lab.pid(other, GROUPS[0])];
     frozen.extend(["vm1", "vm2", "vm3"].map(|host| lab.pid(host, "controller")));
     frozen.iter().for_each(|pid| signal(*pid, Signal::STOP));
-    lab.until_reason(host, GROUPS[0], "waits-for-controllers");
-    assert!(lab.wait(broker.config()).is_err());
+    lab.until_reason(host, GROUPS[0], "cut-off");
+    until(LONG, "it refuses", || send().is_err_and(|error| error.response_code().is_some()));
     frozen.iter().for_each(|pid| signal(*pid, Signal::CONT));
     lab.until_ready();
 }
