@@ -181,6 +181,6 @@ pub fn an_idle_agent(lab: &mut Lab) {
     let shown = |what: &str, numbers: &[f64], digits: usize, unit: &str, target: &str| {
         row(what, &text(numbers.first(), digits, unit), &text(numbers.get(1), digits, unit), "", target);
     };
-    shown("idle agent, resident memory", &memory, 1, "MiB", "<= 12 MiB");
+    shown("idle agent, resident memory", &memory, 1, "MiB", "");
     shown(&format!("idle agent, CPU over {seconds} s"), &percents, 3, "% of a core", "<= 0.1 %");
 }
