@@ -1,5 +1,7 @@
 //! `apply` and `rollback`: show what a change does to every host, ask, commit it, and follow it to the hosts.
 
+mod guards;
+
 use super::{
     changes, exit_code, history,
     language::{complain, safe, say},
@@ -21,13 +23,8 @@ use rocketmq_agent_domain::{
     cluster_file::{choices::Restart, is_same_file},
     language::Text,
     operations::preview,
-    operations::tails,
-    placement::{
-        Placement,
-        lineage::{keeps_a_copy, keeps_who_hands_over},
-    },
-    register::{document::Document, protocol::Protocol},
-    vocabulary::{BrokerName, HostName, Role, Span},
+    register::protocol::Protocol,
+    vocabulary::{HostName, Span},
 };
 use std::{
     collections::BTreeSet,
@@ -167,7 +164,7 @@ async fn commit(settings: &Settings, change: Change<'_>, how: &How) -> anyhow::R
         }
         (Some(held), _) => {
             let next = proposal::cluster(held, path, text.clone()).map_err(unwrapped)?;
-            leaving = check(settings, &client, held.document(), &next).await?;
+            leaving = guards::check(settings, &client, held.document(), &next).await?;
             let lockout = lockout::warning(held.document(), &next, confirm_within.is_some()).await;
             (changes::between(held.document(), &next)? + &lockout).into()
         }
@@ -209,38 +206,6 @@ fn first_in(source: &str, hosts: usize) -> Text {
     )
 }
 
-/// Refuses a file that some agent cannot carry out, and returns what it would leave unread.
-async fn check(
-    settings: &Settings,
-    client: &Client,
-    held: &Document,
-    next: &Cluster,
-) -> anyhow::Result<unread::Leaving> {
-    let asked = client.status().await?.hosts;
-    if !next.placement.addresses.is_empty() {
-        all_speak(&asked, Protocol::TIMELINES)?;
-    }
-    if next.topology.named_groups.iter().any(|group| !group.topics_from.is_empty()) {
-        all_speak(&asked, Protocol::FENCES)?;
-    }
-    let has_key = |key| next.text.contains(key) && !held.text().contains(key);
-    if ["alone_on_4x", "after_updates"].into_iter().any(has_key) {
-        all_speak(&asked, Protocol::REBOOTS)?;
-    }
-    if next.topology.layers.has_exact_stores() || has_key("carry_from") {
-        all_speak(&asked, Protocol::ADOPTIONS)?;
-    }
-    let answers = |host: &HostName| asked.iter().any(|it| it.host == *host && it.state.is_some());
-    let before = held.placement();
-    let mut leaving = unread::of_leaving(held, next).await;
-    // An older agent could not read that document.
-    leaving.is_waiver &= asked.iter().all(|it| it.state.is_some()) && all_speak(&asked, Protocol::DOWNGRADES).is_ok();
-    if before.leaving(&next.placement).next().is_some() {
-        leaving.unknown.extend(check_copies(settings, (before, &next.placement), answers).await?);
-    }
-    Ok(leaving)
-}
-
 /// Warns and asks. Returns the exit status if the command ends here.
 fn ask(leaving: &unread::Leaving, generation: u64, voters: &Voters, how: &How) -> anyhow::Result<Option<ExitCode>> {
     for line in leaving.unread.iter().chain(&leaving.unknown) {
@@ -267,26 +232,6 @@ fn ask(leaving: &unread::Leaving, generation: u64, voters: &Voters, how: &How) -
         }
     }
     Ok(None)
-}
-
-/// Refuses a change that leaves a group without its messages. Returns a warning for each slave that may leave with some.
-async fn check_copies(
-    settings: &Settings,
-    (before, after): (&Placement, &Placement),
-    answers: impl Fn(&HostName) -> bool,
-) -> anyhow::Result<Vec<Text>> {
-    let report = status::of_agent(status::own_agent(settings)).await?;
-    let serves = |group: &BrokerName, host: &HostName| {
-        report.instance(group.as_str(), host).is_some_and(|it| it.role == Role::Master && it.answers)
-    };
-    keeps_a_copy(before, after, answers, |group, host| {
-        let slave = report.instance(group.as_str(), host);
-        let follows = before.is_elected(group) && slave.is_some_and(|it| it.is_ready());
-        serves(group, host) || follows || slave.is_some_and(|it| it.in_sync_in(before.timeline(group)).is_some())
-    })?;
-    keeps_who_hands_over(before, after, serves)?;
-    let with_tail = before.leaving(after).filter(|it| tails::has(it, before, &report));
-    Ok(with_tail.map(|seat| tails::warning(&seat.host, &seat.group)).collect())
 }
 
 /// Waits until all instances run with that generation of the file. Restarts that are left to people are not waited for.

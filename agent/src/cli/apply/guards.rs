@@ -1,0 +1,70 @@
+//! Checks another cluster file against the running cluster, before a person is asked.
+
+use super::all_speak;
+use crate::{
+    cli::{status, unread},
+    config::{cluster::Cluster, settings::Settings},
+    control::Client,
+};
+use rocketmq_agent_domain::{
+    language::Text,
+    operations::tails,
+    placement::{
+        Placement,
+        lineage::{keeps_a_copy, keeps_who_hands_over},
+    },
+    register::{document::Document, protocol::Protocol},
+    vocabulary::{BrokerName, HostName, Role},
+};
+
+/// Refuses a file that some agent cannot carry out, and returns what it would leave unread.
+pub(super) async fn check(
+    settings: &Settings,
+    client: &Client,
+    held: &Document,
+    next: &Cluster,
+) -> anyhow::Result<unread::Leaving> {
+    let asked = client.status().await?.hosts;
+    if !next.placement.addresses.is_empty() {
+        all_speak(&asked, Protocol::TIMELINES)?;
+    }
+    if next.topology.named_groups.iter().any(|group| !group.topics_from.is_empty()) {
+        all_speak(&asked, Protocol::FENCES)?;
+    }
+    let has_key = |key| next.text.contains(key) && !held.text().contains(key);
+    if ["alone_on_4x", "after_updates"].into_iter().any(has_key) {
+        all_speak(&asked, Protocol::REBOOTS)?;
+    }
+    if next.topology.layers.has_exact_stores() || has_key("carry_from") {
+        all_speak(&asked, Protocol::ADOPTIONS)?;
+    }
+    let answers = |host: &HostName| asked.iter().any(|it| it.host == *host && it.state.is_some());
+    let before = held.placement();
+    let mut leaving = unread::of_leaving(held, next).await;
+    // An older agent could not read that document.
+    leaving.is_waiver &= asked.iter().all(|it| it.state.is_some()) && all_speak(&asked, Protocol::DOWNGRADES).is_ok();
+    if before.leaving(&next.placement).next().is_some() {
+        leaving.unknown.extend(check_copies(settings, (before, &next.placement), answers).await?);
+    }
+    Ok(leaving)
+}
+
+/// Refuses a change that leaves a group without its messages. Returns a warning for each slave that may leave with some.
+async fn check_copies(
+    settings: &Settings,
+    (before, after): (&Placement, &Placement),
+    answers: impl Fn(&HostName) -> bool,
+) -> anyhow::Result<Vec<Text>> {
+    let report = status::of_agent(status::own_agent(settings)).await?;
+    let serves = |group: &BrokerName, host: &HostName| {
+        report.instance(group.as_str(), host).is_some_and(|it| it.role == Role::Master && it.answers)
+    };
+    keeps_a_copy(before, after, answers, |group, host| {
+        let slave = report.instance(group.as_str(), host);
+        let follows = before.is_elected(group) && slave.is_some_and(|it| it.is_ready());
+        serves(group, host) || follows || slave.is_some_and(|it| it.in_sync_in(before.timeline(group)).is_some())
+    })?;
+    keeps_who_hands_over(before, after, serves)?;
+    let with_tail = before.leaving(after).filter(|it| tails::has(it, before, &report));
+    Ok(with_tail.map(|seat| tails::warning(&seat.host, &seat.group)).collect())
+}
