@@ -6,9 +6,10 @@ use super::{
 };
 use std::{
     fs::{self, File},
+    io::Write,
     os::unix::fs::PermissionsExt,
     path::PathBuf,
-    process::{Command, Stdio},
+    process::{Child, Command, Stdio},
     sync::atomic::{AtomicU32, Ordering},
 };
 use tempfile::TempDir;
@@ -113,7 +114,10 @@ impl Hosts {
     }
 
     fn command(&self, host: &str, arguments: &[&str]) -> Command {
-        let mut command = Command::new(crate::real::binary());
+        self.program(host, Command::new(crate::real::binary()), arguments)
+    }
+
+    fn program(&self, host: &str, mut command: Command, arguments: &[&str]) -> Command {
         let others =
             ["ROCKETMQ_AGENT_LOG", "ROCKETMQ_AGENT_SECRET", "CREDENTIALS_DIRECTORY", "JOURNAL_STREAM", "COLUMNS"];
         for variable in others {
@@ -159,6 +163,18 @@ impl Hosts {
         Said { status, out: fs::read_to_string(out).unwrap(), err: fs::read_to_string(err).unwrap() }
     }
 
+    /// Begins to apply a file at a terminal, and waits for the question. Returns the command and its screen.
+    fn until_asked(&self, host: &str, text: &str) -> (Child, PathBuf) {
+        let (name, screen) = (format!("{host}/wanted.toml"), self.log());
+        self.write(&name, text, 0o644);
+        let line = format!(r#""$AGENT" apply "$FILE" -m 'on {host}'"#);
+        let mut script = self.program(host, Command::new("script"), &["-qec", &line, "/dev/null"]);
+        script.env("AGENT", crate::real::binary()).env("FILE", self.path(&name)).env("SHELL", "/bin/sh");
+        let child = script.stdin(Stdio::piped()).stdout(File::create(&screen).unwrap()).spawn().unwrap();
+        until("the question", || fs::read_to_string(&screen).ok()?.find("[y/N]"));
+        (child, screen)
+    }
+
     /// Applies a cluster file on a host.
     pub fn apply(&self, host: &str, text: &str, message: &str) -> Said {
         let name = format!("{host}/wanted.toml");
@@ -187,16 +203,13 @@ pub fn remarks(agent: &Agent) -> String {
 /// faster. Returns the winner's value ([`Hosts::file_with`]).
 pub fn two_apply_at_once(hosts: &Hosts) -> u32 {
     let hours = [48, 96];
-    let said = std::thread::scope(|scope| {
-        let apply = |index: usize| {
-            let host = ["vm1", "vm2"][index];
-            scope.spawn(move || hosts.apply(host, &hosts.file_with(hours[index]), &format!("on {host}")))
-        };
-        [apply(0), apply(1)].map(|apply| apply.join().unwrap())
-    });
-    let (won, lost) = if said[0].status == Some(0) { (0, 1) } else { (1, 0) };
-    assert_eq!((said[won].status, said[lost].status), (Some(0), Some(1)), "{said:#?}");
-    assert!(said[lost].err.contains("generation 2 was committed in the meantime"), "{said:#?}");
-    assert!(said[lost].err.contains(["on vm1", "on vm2"][won]), "{said:#?}");
+    let mut asked = [0, 1].map(|at| hosts.until_asked(["vm1", "vm2"][at], &hosts.file_with(hours[at])));
+    asked.iter_mut().for_each(|(child, _)| child.stdin.as_mut().unwrap().write_all(b"y\n").unwrap());
+    let said = asked.map(|(mut child, screen)| (ended(&mut child, &screen), fs::read_to_string(screen).unwrap()));
+    let (won, lost) = if said[0].0 == Some(0) { (0, 1) } else { (1, 0) };
+    assert_eq!((said[won].0, said[lost].0), (Some(0), Some(1)), "{said:#?}");
+    let words = said[lost].1.split_whitespace().collect::<Vec<_>>().join(" ");
+    let by = words.split_once("generation 2 was committed in the meantime");
+    assert!(by.is_some_and(|(_, by)| by.contains(["on vm1", "on vm2"][won])), "{said:#?}");
     hours[won]
 }
