@@ -16,7 +16,7 @@ use rocketmq_agent_domain::{
     cluster_file::{choices::Restart, release::NamedRelease},
     operations::{
         preview::{Request, first_edit},
-        upgrade::stages,
+        stages::stages,
     },
     register::document::intent::{self, Aim},
     rocketmq::acl::Generation,

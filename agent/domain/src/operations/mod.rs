@@ -22,6 +22,7 @@ mod resync;
 mod retirement;
 pub mod running;
 mod shift;
+pub mod stages;
 pub mod step;
 pub mod tails;
 #[cfg(test)]

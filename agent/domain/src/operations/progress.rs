@@ -1,7 +1,7 @@
 //! Tells a command that follows an operation which steps are done.
 
 pub use super::moves::promotion_runs;
-use super::upgrade::stages;
+use super::stages::stages;
 use crate::{
     health::cluster::ClusterReport,
     language::Text,

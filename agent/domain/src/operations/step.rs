@@ -2,7 +2,7 @@
 //! Out: what to wait for, to order, to ask or to commit. Every agent takes the same step; the register makes one commit
 //! of theirs. An agent that restarts forgets its [`Memory`], which only makes it wait longer.
 
-use super::{finding, membership::Operation};
+use super::{finding, membership::Operation, stages::Stage};
 use crate::{
     health::{cluster::ClusterReport, quiescence::Puts, report::InstanceReport, turn::Phase},
     language::Text,
@@ -15,7 +15,7 @@ use crate::{
     vocabulary::{BrokerName, Cause, HostName, InstanceName, Role, Timestamp},
 };
 use serde::{Deserialize, Serialize};
-use std::{collections::BTreeMap, time::Duration};
+use std::{collections::BTreeMap, sync::Arc, time::Duration};
 
 /// The usual limit of a wait. A drain of a master may take 300 s.
 pub(super) const PATIENCE: Duration = Duration::from_secs(420);
@@ -113,6 +113,8 @@ pub struct Memory {
     /// Since when each condition has held.
     timers: BTreeMap<String, Timestamp>,
     pub(super) puts: BTreeMap<BrokerName, Puts>,
+    /// The stages of an upgrade in this generation. Making them parses the cluster file five times.
+    pub(super) stages: Option<Arc<[Stage]>>,
     answers: BTreeMap<Question, (Timestamp, Option<Text>)>,
     /// Why the operation has failed. It stays failed until a majority can commit that.
     pub(super) failure: Option<Text>,
@@ -133,6 +135,7 @@ impl Memory {
     pub(super) fn enter(&mut self, generation: u64, lasting: &str) {
         if std::mem::replace(&mut self.generation, generation) != generation {
             self.timers.retain(|condition, _| condition.starts_with(lasting));
+            self.stages = None;
         }
     }
 

@@ -1,15 +1,13 @@
-//! The stages of an upgrade. Each one is committed on trial, observed, and confirmed. If one fails, all of them are
+//! The course of an upgrade. Each stage is committed on trial, observed, and confirmed. If one fails, all of them are
 //! reverted, unless the previous release cannot read what the new one has stored.
 
 use super::{
     finding,
+    stages::{CARRY, Stage, stages},
     step::{Edit, Facts, Memory, Pause, Progress, Question, given_up, in_turn, not_ready},
 };
 use crate::{
-    cluster_file::{
-        release::{NoRelease, with_release, with_release_of_group, with_release_of_namesrvs},
-        with_acl_key_as,
-    },
+    cluster_file::with_acl_key_as,
     health::{cluster::ClusterReport, report::InstanceReport, turn::Verb, verdict::Verdict},
     language::Text,
     placement::Placement,
@@ -18,9 +16,8 @@ use crate::{
         Document,
         intent::{Aim, Upgrade},
     },
-    rocketmq::acl::TWO_SINCE,
     rollout,
-    vocabulary::{BrokerName, Cause, Role},
+    vocabulary::{Cause, Role},
 };
 use std::time::Duration;
 
@@ -30,65 +27,6 @@ const BLIP: Duration = Duration::from_secs(60);
 const EACH: Duration = Duration::from_secs(600);
 /// An instance that ended this often does not run with a change.
 const FAILURES: u32 = 3;
-const CARRY: &str = "carry_from";
-
-/// A cluster file that gives more instances the new release.
-#[derive(Debug)]
-pub struct Stage {
-    pub text: String,
-    pub scope: Scope,
-}
-
-/// The instances that a stage upgrades.
-#[derive(Debug)]
-pub enum Scope {
-    /// NameServers and controllers.
-    Namesrvs,
-    Group(BrokerName),
-    All,
-}
-
-impl Scope {
-    pub fn in_words(&self) -> Text {
-        match self {
-            Self::Namesrvs => text!("NameServers and controllers", "NameServer 和 controller"),
-            Self::Group(group) => Text::of(group),
-            Self::All => text!("all instances", "全部实例"),
-        }
-    }
-
-    /// Returns whether an instance must report the new release. Only brokers report theirs.
-    fn reports(&self, it: &InstanceReport) -> bool {
-        match self {
-            Self::Namesrvs => false,
-            Self::Group(group) => it.instance.as_str() == group.as_str(),
-            Self::All => it.role.is_broker(),
-        }
-    }
-}
-
-/// Returns the stages. With a canary these are the NameServers, that group, and the rest.
-///
-/// # Errors
-/// The release in the file cannot be changed.
-pub fn stages(upgrade: &Upgrade, placement: &Placement) -> Result<Vec<Stage>, NoRelease> {
-    let (release, mut text, mut stages) = (&upgrade.release, upgrade.before.clone(), Vec::new());
-    let last = with_release(&text, release)?;
-    let carrying = with_acl_key_as(&last, "accounts_from", Some(CARRY)).filter(|_| release.version >= TWO_SINCE);
-    let last = Stage { text: carrying.unwrap_or(last), scope: Scope::All };
-    if let Some(group) = upgrade.canary.as_ref().filter(|_| last.text != text) {
-        if !placement.namesrvs.is_empty() || !placement.controllers.is_empty() {
-            text = with_release_of_namesrvs(&text, release).ok_or(NoRelease::NotNamed)?;
-            stages.push(Stage { text: text.clone(), scope: Scope::Namesrvs });
-        }
-        let text = with_release_of_group(&text, group, release).ok_or(NoRelease::NotNamed)?;
-        stages.push(Stage { text, scope: Scope::Group(group.clone()) });
-        // The stages of an upgrade that was interrupted are left out.
-        stages.retain(|stage| stage.text != upgrade.before);
-    }
-    stages.push(last);
-    Ok(stages)
-}
 
 /// Returns for how long a stage is on trial.
 pub fn trial(upgrade: &Upgrade, placement: &Placement) -> Duration {
@@ -159,7 +97,8 @@ pub(super) fn step(upgrade: &Upgrade, facts: &Facts<'_>, memory: &mut Memory) ->
             (false, Some(cause)) => cause.into(),
         });
     }
-    let stages = stages(upgrade, document.placement()).unwrap_or_default();
+    let make = || stages(upgrade, document.placement()).unwrap_or_default().into();
+    let stages = memory.stages.get_or_insert_with(make).clone();
     let Some(at) = stages.iter().position(|stage| stage.text == document.text()) else {
         return Err(Pause::Failure(text!("the cluster file was changed meanwhile", "集群文件在此期间被更改了")));
     };

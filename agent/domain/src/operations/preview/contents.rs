@@ -6,8 +6,9 @@ use crate::{
     language::Text,
     operations::{
         membership::Operation,
+        stages::stages,
         step::Edit,
-        upgrade::{stages, trial, unhealthy, unsettled},
+        upgrade::{trial, unhealthy, unsettled},
     },
     placement::{Placement, PlacementError},
     register::{
