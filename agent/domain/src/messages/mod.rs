@@ -97,7 +97,7 @@ pub(crate) const WITHIN: &str = "of.";
 /// Returns the text with its values; `None` if a value outside an optional part is missing. Optional parts may be
 /// nested.
 pub(crate) fn fill(text: &str, values: &BTreeMap<String, impl AsRef<str>>) -> Option<String> {
-    let mut filled = String::new();
+    let mut filled = String::with_capacity(text.len());
     let mut rest = text;
     while let Some((before, opened)) = rest.split_once(['‹', '{']) {
         filled += before;
