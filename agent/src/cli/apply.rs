@@ -185,7 +185,18 @@ async fn commit(settings: &Settings, change: Change<'_>, how: &How) -> anyhow::R
         ..Apply::default()
     };
     send(&client, &apply, &apply.voters.without).await?;
-    if confirm_within.is_some() {
+    follow_commit(settings, path, apply, generation, how).await
+}
+
+/// Says how a committed change goes on, and waits for its roll-out if that was asked for.
+async fn follow_commit(
+    settings: &Settings,
+    path: &Path,
+    apply: Apply,
+    generation: u64,
+    how: &How,
+) -> anyhow::Result<ExitCode> {
+    if apply.confirm_within.is_some() {
         let words = text!(
             "the change is reverted automatically, unless you run `rocketmq-agent confirm` in time",
             "如果没有人及时执行 `rocketmq-agent confirm`，它会自行撤回"
