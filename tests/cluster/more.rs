@@ -179,7 +179,7 @@ pub fn more() -> Vec<Suite<Lab>> {
             lab: || Lab::new(39, "5.5.1", "2m-2s-sync", 2, bad_change::IN_TURN).with_timer_wheels().with_secret(),
             claims: claims![Lab:
                 claims::one_file_brings_up_two_namesrvs_and_four_brokers_in_sync,
-                upgrades::timer_messages_that_come_after_the_commit_stop_the_way_back_until_they_are_given_up,
+                upgrades::late_timer_messages_stop_the_way_back_until_they_are_given_up,
             ],
         },
         Suite {

@@ -186,7 +186,7 @@ pub fn a_store_with_timer_messages_does_not_go_back_to_4_x(lab: &mut Lab) {
 }
 
 /// The pause stands for the minutes between the commit and a broker's turn.
-pub fn timer_messages_that_come_after_the_commit_stop_the_way_back_until_they_are_given_up(lab: &mut Lab) {
+pub fn late_timer_messages_stop_the_way_back_until_they_are_given_up(lab: &mut Lab) {
     let ok = |command: &[&str]| {
         let (ok, said) = run(lab, "vm1", command);
         assert!(ok, "{said}");

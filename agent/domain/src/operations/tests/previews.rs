@@ -100,7 +100,7 @@ fn an_upgrade_is_refused_once_a_broker_is_ill_or_a_host_silent() {
 }
 
 #[test]
-fn of_several_slaves_the_heir_has_the_newest_timeline_then_was_in_sync_then_is_the_longest() {
+fn of_several_slaves_the_heir_is_chosen_by_timeline_then_sync_then_length() {
     let keys = "groups = 1\nslaves = 2";
     let file = FILE.replace("[rocketmq]", &format!("{keys}\n[rocketmq]"))
         + "[[host]]\nname = \"vm3\"\naddress = \"10.0.0.3\"\n";
