@@ -87,7 +87,7 @@ pub struct StoreMark {
     /// it began or joined the timeline.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub in_sync_at: Option<Timestamp>,
-    /// Where its log ended then. A shorter log is that of an older copy.
+    /// Where its log ended then. A shorter log is that of an older copy; a copy younger than this mark goes unnoticed.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub in_sync_end: Option<u64>,
 }
