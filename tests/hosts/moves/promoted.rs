@@ -25,6 +25,8 @@ pub fn a_promoted_slave_has_every_acknowledged_message_of_a_lost_master(lab: &mu
     let sender = Sender::start(lab, "Kept", "promoted", RATE);
     sender.until_acknowledged(2 * RATE as usize);
     let slave = lab.pid("vm1", GROUP);
+    // Its agent would let the master acknowledge alone, and `--accept-loss` gives up such messages.
+    lab.vm("vm2").ok(&["systemctl", "stop", "rocketmq-agent"]);
     lab.vm("vm1").signal(slave, "STOP");
     let (master, behind) = (Log::new(lab, "vm2", GROUP), Log::new(lab, "vm1", GROUP));
     let size = |log: &Log| log.last_bytes().map_or(0, |(from, bytes)| from + bytes.len() as u64);
