@@ -11,6 +11,7 @@ use std::{
     fs,
     net::Ipv4Addr,
     ops::Deref,
+    panic::{AssertUnwindSafe, catch_unwind, resume_unwind},
     path::{Path, PathBuf},
 };
 
@@ -194,8 +195,10 @@ impl Lab {
     pub fn without(&mut self, name: &str, work: impl FnOnce(&mut Self)) {
         let (hosts, namesrvs) = (self.cluster.hosts.clone(), self.cluster.namesrvs.clone());
         self.lose(name);
-        work(self);
+        let outcome = catch_unwind(AssertUnwindSafe(|| work(self)));
+        // The next claim needs all hosts, also after a failure.
         (self.cluster.hosts, self.cluster.namesrvs) = (hosts, namesrvs);
+        outcome.unwrap_or_else(|failure| resume_unwind(failure));
     }
 
     /// Stops expecting answers from a host that is lost for good.
