@@ -11,8 +11,14 @@ use crate::{
 use futures_util::future::join_all;
 use rocketmq_agent_domain::{
     desired::{Desired, Instance, Partner},
-    health::{cluster::ClusterReport, disk, finding::HEIR_UNFIT, report::HostReport},
-    vocabulary::{Cause, Role},
+    health::{
+        cluster::ClusterReport,
+        deadlock::{self, Deadlock},
+        disk,
+        finding::HEIR_UNFIT,
+        report::HostReport,
+    },
+    vocabulary::{Cause, Fact, Role},
 };
 use std::{
     net::SocketAddr,
@@ -157,5 +163,25 @@ pub(super) async fn watch_heirs(mut jvm: Jvm) {
         // Other parts of the agent report silent members and bad disks.
         noted.unwrap_or_else(|error| debug!(instance = %name, "{name}: its heirs are not judged: {error:#}"));
         sleep((began.elapsed() * SPARING).clamp(PAUSES[0], PAUSES[1])).await;
+    }
+}
+
+/// Restarts an elected member that ignores the controllers while its group takes no sends.
+pub(super) async fn end_deadlock(mut jvm: Jvm) {
+    let (mut deadlock, began) = (Deadlock::default(), Instant::now());
+    while let Some(goal) = jvm.round().await {
+        let name = &jvm.name;
+        if goal.desired.controllers.is_empty()
+            || !deadlock.lasts(jvm.facts().and_then(|it| it.members).as_ref(), began.elapsed())
+        {
+            continue;
+        }
+        let hosts = jvm.inputs.peers.others().await;
+        let all = hosts.values().filter_map(Fact::known).flat_map(|host| &host.instances);
+        if deadlock::may_restart(all.filter(|it| it.instance == *name).map(|it| it.state)) {
+            warn!(instance = %name, "{name}: it ignores the controllers, and its group takes no sends; it restarts");
+            jvm.inputs.cuts.restart(name);
+            deadlock = Deadlock::default();
+        }
     }
 }

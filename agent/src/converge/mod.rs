@@ -162,6 +162,7 @@ impl Jvm {
             lease::run(beside(), told),
             election::off_bad_disk(beside()),
             election::watch_heirs(beside()),
+            election::end_deadlock(self.clone()),
             rewind::run(beside()),
             queues::run(beside()),
             retention::run(self.clone()),

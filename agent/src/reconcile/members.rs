@@ -98,7 +98,7 @@ impl<S: Supervisor> Reconciler<S> {
                 continue;
             }
             let why = at.map_or(
-                "it cannot follow its master's log, or its open file is cut",
+                "it cannot follow its master's log or the controllers, or its open file is cut",
                 |_| "its log ends in what is no whole message",
             );
             self.stop_for_comparison(observed, &name, why, None).await;

@@ -3,7 +3,7 @@
 use crate::{
     bring_up,
     commit_logs::{GROUPS, Log, all_logs_agree},
-    failover,
+    epochs, failover,
     joining::has_little_memory,
     lab::Lab,
     one_file::FILE,
@@ -37,7 +37,8 @@ pub fn suites() -> Vec<Suite<Lab>> {
             claims: claims![Lab:
                 failover::init_sets_up_two_hosts_and_a_witness,
                 failover::a_killed_master_is_compared_before_it_follows,
-                failover::a_master_whose_epoch_the_controllers_lack_says_what_to_type,
+                epochs::members_that_ignore_the_controllers_serve_again_without_a_person,
+                epochs::a_master_whose_epoch_the_controllers_lack_says_what_to_type,
                 failover::masters_go_on_without_the_host_of_their_slaves,
                 failover::ten_losses_of_a_host_need_no_person_and_lose_nothing,
                 bring_up::stopping_the_hosts_leaves_no_abort_file,
@@ -92,7 +93,7 @@ fn takes_sends(lab: &Lab, member: &Broker) -> bool {
     sent.is_ok_and(|sent| sent.status == SendStatus::SendOk)
 }
 
-fn until_both_have_two_copies(lab: &Lab) {
+pub fn until_both_have_two_copies(lab: &Lab) {
     lab.until_ready();
     let copies = |group| lab.instance(lab.master_of(group), group).ok().and_then(|it| it.access.copies);
     until(LONG, "all members are in sync", || GROUPS.map(copies) == [Some(2); 2]);
@@ -126,7 +127,7 @@ pub fn ten_losses_of_a_host_need_no_person_and_lose_nothing(lab: &mut Lab) {
     all_logs_agree(lab);
 }
 
-fn all_is_well(lab: &Lab, mut clients: Workload) {
+pub fn all_is_well(lab: &Lab, mut clients: Workload) {
     until_both_have_two_copies(lab);
     GROUPS.iter().for_each(|group| clients.until_acknowledged_by(group, 100));
     clients.all_is_delivered(lab);
@@ -140,33 +141,6 @@ pub fn a_killed_master_is_compared_before_it_follows(lab: &mut Lab) {
     assert!(vm.exec(&["systemctl", "kill", "--signal=KILL", &format!("rocketmq-{group}")]).status.success());
     until(LONG, "it has a new permit", || permits() > before);
     all_is_well(lab, clients);
-}
-
-/// An older copy of the controllers' stores stands in for a former leader that had counted elections twice.
-pub fn a_master_whose_epoch_the_controllers_lack_says_what_to_type(lab: &mut Lab) {
-    let (mut clients, group) = (Workload::start(lab, "epochs"), GROUPS[0]);
-    let (master, slave) = (lab.master_of(group), lab.in_role(group, Role::Slave)[0]);
-    let on_all = |script: &str| lab.vms.iter().for_each(|vm| drop(vm.ok(&["sh", "-c", script])));
-    let (store, restart) = ("/var/lib/rocketmq/controller/store", format!("restart {group} --now"));
-    let epoch = || lab.wait(lab.broker(master, group).epochs()).ok().and_then(|it| Some(it.0.last()?.epoch));
-    ok(lab.host(slave), &format!("stop {group} --now"));
-    until(LONG, "it is alone", || lab.instance(master, group).is_ok_and(|it| it.access.copies == Some(1)));
-    on_all(&format!("cp -a {store} /var/tmp/older"));
-    let before = epoch();
-    ok(lab.host(master), &restart);
-    until(LONG, "it is elected again", || epoch() > before);
-    clients.until_acknowledged_by(group, 100);
-    on_all("systemctl stop rocketmq-agent rocketmq-controller");
-    on_all(&format!("rm -r {store}/* && cp -a /var/tmp/older/. {store}"));
-    on_all("systemctl start --no-block rocketmq-controller rocketmq-agent");
-    until(LONG, "the slave may start", || lab.host(slave).exec(&["rocketmq-agent", "start", group]).status.success());
-    let says = |host, id| lab.instance(host, group).is_ok_and(|it| it.reasons.iter().any(|it| it.id.as_str() == id));
-    until(LONG, "the group is stuck", || says(master, "epoch-ahead") && says(slave, "not-in-sync"));
-    let advice = crate::vm::text(&lab.host(master).exec(&["rocketmq-agent", "explain"]));
-    assert!(advice.lines().any(|it| it.starts_with("Next:") && it.contains(&restart)), "{advice}");
-    ok(lab.host(master), &restart);
-    all_is_well(lab, clients);
-    all_logs_agree(lab);
 }
 
 /// Prints how soon a master that waited for all members acknowledges alone.

@@ -1,5 +1,6 @@
 //! Groups that elect their master.
 
 pub mod conversion;
+pub mod epochs;
 pub mod failover;
 pub mod voters;

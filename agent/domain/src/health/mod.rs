@@ -10,6 +10,7 @@ pub mod cluster;
 pub mod consumers;
 mod controller;
 pub mod cut_off;
+pub mod deadlock;
 pub mod delays;
 pub mod disk;
 pub mod dispatch;
