@@ -44,17 +44,20 @@ impl Review {
 async fn note(jvm: &Jvm, goal: &Goal, instance: &Instance, epochs: &[Epoch], is_master: bool) -> anyhow::Result<()> {
     let note = Note::<Epoch>::new(&instance.launch.directory, "epoch");
     let noted = note.read().unwrap_or_default();
-    let Some(last) = epochs.last().filter(|last| noted != Some(**last)) else { return Ok(()) };
-    let start = jvm.facts().and_then(|it| it.runtime.known()?.min_offset).unwrap_or_default();
+    let extent = jvm.facts().and_then(|it| it.runtime.known().map(|it| (it.min_offset, it.max_offset)));
+    // The log of a member that the probe has not heard counts as it did before.
+    let (start, end) = extent.unwrap_or((None, if noted == Some(Epoch::OPEN) { 0 } else { u64::MAX }));
+    let next = epochs.last().map(|last| last.note(is_master, end));
+    let Some(next) = next.filter(|next| noted != Some(*next)) else { return Ok(()) };
     if let Some(fork) = noted.and_then(|noted| fork_since(noted, epochs)) {
         let Some(is_owed) = leader(jvm, goal, instance).await.owes_rewind(is_master) else { return Ok(()) };
         if is_owed {
-            let (fork, now) = (fork.max(start), clock::now());
+            let (fork, now) = (fork.max(start.unwrap_or_default()), clock::now());
             let at = first_time(jvm, instance, fork).await.map_or(now, |first| first.min(now));
             rewind::order(&instance.launch.directory, Rewind { is_unfenced: true, ..Rewind::to(fork, at) })?;
         }
     }
-    Ok(note.write(last)?)
+    Ok(note.write(&next)?)
 }
 
 /// Returns when the first message after an election was stored. This agent may have been away since.

@@ -1,7 +1,7 @@
-//! Tests brokers that have seen more elections than the controllers count. An older copy of the controllers' stores stands
-//! in for a former leader that had counted elections twice.
+//! Tests elections whose epochs a broker does not list, or the controllers do not count.
 
 use crate::{
+    aged::past::warm_up,
     commit_logs::{GROUPS, all_logs_agree},
     failover::{all_is_well, until_both_have_two_copies},
     lab::Lab,
@@ -15,7 +15,8 @@ use std::time::{Duration, Instant};
 
 const STORE: &str = "/var/lib/rocketmq/controller/store";
 
-/// Lets the controllers forget the elections that happen meanwhile.
+/// Lets the controllers forget the elections that happen meanwhile. That stands in for the loss of a leader that had
+/// counted elections twice.
 fn forgetting(lab: &Lab, meanwhile: impl FnOnce()) {
     let on_all = |script: &str| lab.vms.iter().for_each(|vm| drop(vm.ok(&["sh", "-c", script])));
     on_all(&format!("rm -rf /var/tmp/older && cp -a {STORE} /var/tmp/older"));
@@ -35,6 +36,21 @@ fn elect(lab: &Lab, hosts: [&str; 2]) {
     }
     until(LONG, "they are the masters", || GROUPS.map(|group| lab.master_of(group)) == hosts);
     until_both_have_two_copies(lab);
+}
+
+/// The former master may have delivered its first messages before it replicated them.
+pub fn an_election_in_a_quiet_group_moves_consumers_back(lab: &mut Lab) {
+    elect(lab, ["vm1", "vm1"]);
+    GROUPS.iter().for_each(|group| drop(warm_up(lab, group)));
+    elect(lab, ["vm2", "vm2"]);
+    for heir in ["vm1", "vm2"] {
+        let last = || lab.wait(lab.broker(heir, GROUPS[0]).epochs()).unwrap().0.pop();
+        let rewinds = || lab.host(heir).journal("rocketmq-agent", 10_000).matches("back to the fork").count();
+        let before = (last(), rewinds());
+        elect(lab, [heir, heir]);
+        until(LONG, "both groups move their consumers back", || rewinds() >= before.1 + 2);
+        assert!(heir == "vm1" || last() == before.0, "the broker lists this election");
+    }
 }
 
 /// One group loses its master, whose heir ignores the election. The other one's master may not drop its lost slave.

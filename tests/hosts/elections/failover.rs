@@ -36,6 +36,7 @@ pub fn suites() -> Vec<Suite<Lab>> {
             lab,
             claims: claims![Lab:
                 failover::init_sets_up_two_hosts_and_a_witness,
+                epochs::an_election_in_a_quiet_group_moves_consumers_back,
                 failover::a_killed_master_is_compared_before_it_follows,
                 epochs::members_that_ignore_the_controllers_serve_again_without_a_person,
                 epochs::a_master_whose_epoch_the_controllers_lack_says_what_to_type,

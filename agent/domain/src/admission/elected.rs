@@ -55,12 +55,23 @@ pub struct Epoch {
     pub start_offset: u64,
 }
 
+impl Epoch {
+    /// The note of a member whose last listed epoch will also stand for its next election.
+    pub const OPEN: Self = Self { epoch: 0, start_offset: u64::MAX };
+
+    /// Returns what a member notes once this epoch, its last, needs no rewind. `end` is that of its log. A broker does not
+    /// list an epoch that begins where the last one did (`EpochFileCache.appendEntry`).
+    pub fn note(self, has_master_id: bool, end: u64) -> Self {
+        if !has_master_id && end <= self.start_offset { Self::OPEN } else { self }
+    }
+}
+
 /// Returns where the first master after the epoch `known` began. A log without that epoch has been cut or founded anew,
 /// and only its last election counts. The founder has epoch 1, and succeeds nobody.
 pub fn fork_since(known: Epoch, epochs: &[Epoch]) -> Option<u64> {
     let next =
         epochs.iter().position(|it| *it == known && it.epoch > 0).map_or(epochs.len().saturating_sub(1), |at| at + 1);
-    epochs.get(next).filter(|it| it.epoch > 1).map(|it| it.start_offset)
+    epochs.get(next).filter(|it| it.epoch > 1 || it.epoch == 1 && known == Epoch::OPEN).map(|it| it.start_offset)
 }
 
 /// Whom the controllers name as the master, as one member sees it.
@@ -126,6 +137,14 @@ mod tests {
         assert_eq!(way(&both[1..], Some(1), true), Way::Wait(vec![vm2()]));
         assert_eq!(way(&both, None, true), Way::Wait(vec![vm2()]), "an emptied store has no id");
         assert_eq!(way(&[], None, true), Way::Start);
+    }
+
+    #[test]
+    fn consumers_go_back_after_an_election_that_follows_an_epoch_without_messages() {
+        let all = [1, 2].map(|epoch| Epoch { epoch, start_offset: 100 * u64::from(epoch) });
+        let notes = [(false, 200), (false, 201), (true, 200)].map(|(leads, end)| all[1].note(leads, end));
+        assert_eq!(notes.map(|note| fork_since(note, &all)), [Some(200), None, None]);
+        assert_eq!(fork_since(all[0].note(false, 100), &all[..1]), Some(100), "it succeeds the founder");
     }
 
     #[test]
