@@ -240,7 +240,7 @@ impl Vm {
 
     /// Starts a command as root on the host.
     pub fn begin(&self, command: &[&str]) -> Child {
-        self.command(command).stdout(Stdio::null()).stderr(Stdio::null()).spawn().unwrap()
+        self.command(command).stdout(Stdio::null()).stderr(Stdio::inherit()).spawn().unwrap()
     }
 
     /// Starts a command of the agent, for [`Self::kill_the_command`].
