@@ -205,3 +205,9 @@ fn settings_of_namesrvs_and_a_second_one_on_a_host_are_written_or_named() {
         made.notes
     );
 }
+
+#[test]
+fn a_secret_key_at_its_default_gets_no_note() {
+    let count = |value| notes_with(&[("socksProxyConfig", value)]).1.len() - notes_with(&[]).1.len();
+    assert_eq!((count("{}"), count(r#"{"0.0.0.0/0":{}}"#)), (0, 1));
+}

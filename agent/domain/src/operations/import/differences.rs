@@ -27,8 +27,14 @@ type Config = BTreeMap<String, String>;
 
 /// Returns one sentence for each difference. Problems for which the file itself is refused are not included.
 pub fn differences(found: &Found, text: &str) -> Vec<Text> {
-    let keys = found.brokers.iter().flat_map(|broker| &broker.config).filter(|(_, value)| !value.trim().is_empty());
-    let secrets: BTreeSet<&String> = keys.map(|(key, _)| key).filter(|key| holds_secret(key)).collect();
+    let is_default = |key: &str, value: &str| match catalogue::standing(File::Broker, key, found.version) {
+        Standing::Known(key) | Standing::Neighbours(key, _) => key.default == value,
+        _ => false,
+    };
+    let is_set = |key: &str, value: &str| holds_secret(key) && !value.is_empty() && !is_default(key, value);
+    let keys = found.brokers.iter().flat_map(|broker| &broker.config);
+    let secrets: BTreeSet<&String> =
+        keys.filter(|(key, value)| is_set(key, value.trim())).map(|(key, _)| key).collect();
     let mut all: Vec<Text> =
         secrets.iter().map(|key| text!("{key} is a secret and was left out", "{key} 是密钥：没有写入")).collect();
     let Some(topology) = topology::read(text).ok() else { return all };
