@@ -84,6 +84,8 @@ impl Issuer {
             .no_proxy()
             .connect_timeout(CONNECT)
             .read_timeout(PATIENCE)
+            // The issuer closes a connection after 30 idle seconds, unnoticed while this thread copies the archive.
+            .pool_max_idle_per_host(0)
             .build()
             .map_err(|error| TrustError::Certificate(Text::of(&error)))?;
         Ok(Self {

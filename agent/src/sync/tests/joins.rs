@@ -70,6 +70,19 @@ fn a_new_host_gets_the_cluster_file_the_archive_and_the_secret() {
 }
 
 #[test]
+fn a_new_host_gets_the_secret_although_its_connection_was_closed_while_it_was_busy() {
+    let cluster = Cluster::new();
+    let file = cluster.file(2);
+    let (one, own) =
+        (cluster.issuer(&file), tokio::runtime::Builder::new_current_thread().enable_all().build().unwrap());
+    let issuer = one.reached(&cluster.valid_token("vm2"), &cluster.state("vm2"));
+    own.block_on(issuer.cluster_file()).unwrap();
+    drop(one);
+    let _one = cluster.issuer(&file);
+    own.block_on(issuer.secret()).unwrap();
+}
+
+#[test]
 fn a_token_is_good_for_one_host_which_may_ask_again() {
     let cluster = Cluster::new();
     let file = cluster.file(2);
