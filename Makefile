@@ -177,11 +177,13 @@ rollout-after-hosts:
 
 released: $(RELEASED:%=target/packages/%/built) ## The packages of the earlier releases, from this repository's history
 
+# 8194ca7 knows only the profile `release`.
+UNOPTIMISED := PACKAGE_PROFILE=dev $(addprefix CARGO_PROFILE_,DEV_DEBUG=false RELEASE_LTO=off RELEASE_OPT_LEVEL=0)
 target/packages/%/built:
-	@tests/setup.sh deb
+	@$(UNOPTIMISED) tests/setup.sh deb
 	rm -rf $(@D) && mkdir -p $(@D)/tree
 	git archive $* | tar -x -C $(@D)/tree
-	SOURCE_DATE_EPOCH=$$(git log -1 --format=%ct $*) PACKAGE_PROFILE=dev \
+	SOURCE_DATE_EPOCH=$$(git log -1 --format=%ct $*) $(UNOPTIMISED) \
 		PACKAGING_TOOLS=$${PACKAGING_TOOLS:-$(abspath target/tools)} $(@D)/tree/packaging/build.sh deb
 	mv $(@D)/tree/target/packages/*.deb $(@D)
 	rm -rf $(@D)/tree && touch $@
