@@ -55,7 +55,8 @@ fn rest(held: &Entry, handle: &Handle, countdown: &mut Countdown, now: Duration)
         return None;
     }
     let place = held.document().config_hosts().iter().position(|host| host == handle.book.me())?;
-    countdown.rest(held.document(), APART * u32::try_from(place).ok()?, clock::now(), now)
+    let history = || handle.history().iter().flatten().map(|entry| entry.document().clone()).collect();
+    countdown.rest(held.document(), history, APART * u32::try_from(place).ok()?, clock::now(), now)
 }
 
 async fn revert(handle: &Handle, held: &Entry, audit: &Audit) {

@@ -222,7 +222,9 @@ impl World {
     /// Reverts a change that nobody confirmed, as `operations/trial.rs` does.
     pub fn watch_trial(&mut self, at: usize) {
         let (held, clock) = (self.hosts[at].held.clone(), self.clock(at));
-        let rest = self.hosts[at].agent.countdown.rest(held.document(), std::time::Duration::ZERO, clock, self.now);
+        let history = || self.history.iter().map(|goal| goal.document().clone()).collect();
+        let rest =
+            self.hosts[at].agent.countdown.rest(held.document(), history, std::time::Duration::ZERO, clock, self.now);
         let (document, name) = (held.document(), &self.hosts[at].name);
         let Some(trial) = document.trial().filter(|_| rest.is_some_and(|it| it.is_zero())) else { return };
         let is_due = document.upgrade().is_none() && document.config_hosts().contains(name);

@@ -78,11 +78,24 @@ pub struct Countdown(Option<(Trial, Duration)>);
 
 impl Countdown {
     /// Returns the time until `grace` after the end of a document's trial. `now` is by a clock that never jumps.
-    pub fn rest(&mut self, document: &Document, grace: Duration, clock: Timestamp, now: Duration) -> Option<Duration> {
+    /// `history` gives this host's documents, and is called once for each trial.
+    pub fn rest(
+        &mut self,
+        document: &Document,
+        history: impl FnOnce() -> Vec<Document>,
+        grace: Duration,
+        clock: Timestamp,
+        now: Duration,
+    ) -> Option<Duration> {
         let trial = document.trial()?;
-        let length = trial.until.since(document.change().map_or(clock, |change| change.time));
         self.0.take_if(|(known, _)| *known != trial);
-        let (_, end) = *self.0.get_or_insert((trial, now + length));
+        let (_, end) = *self.0.get_or_insert_with(|| {
+            // A later commit that carries the trial on may be dated by a clock that was set back.
+            let history = history();
+            let carriers = history.iter().filter(|it| it.trial() == Some(trial)).chain([document]);
+            let first = carriers.min_by_key(|it| it.mark()).and_then(Document::change);
+            (trial, now + trial.until.since(first.map_or(clock, |change| change.time)))
+        });
         Some((trial.until + grace).since(clock).min((end + grace).saturating_sub(now)))
     }
 }

@@ -143,3 +143,15 @@ fn what_is_given_up_for_one_file_is_not_given_up_for_the_next() {
     let stored = Document::try_from(String::from(waived)).unwrap();
     assert_eq!(["b", "c"].map(|text| stored.next(content(text), change("on")).unwrap().leaves_unread()), [true, false]);
 }
+
+#[test]
+fn a_commit_by_a_clock_that_was_set_back_does_not_prolong_a_trial() {
+    let first = Document::first(content("a")).unwrap();
+    let trial = Some(Trial { until: Timestamp(9_000), back_to: first.hash() });
+    let at = |time| Change { time: Timestamp(time), ..change("try") };
+    let tried = first.next(Content { trial, ..content("b") }, at(8_000)).unwrap();
+    let later = tried.next(tried.content(), at(1_000)).unwrap();
+    let rest =
+        Countdown::default().rest(&later, || vec![first, tried], Duration::ZERO, Timestamp(1_000), Duration::ZERO);
+    assert_eq!(rest, Some(Duration::from_secs(1)));
+}
