@@ -67,7 +67,8 @@ impl Epoch {
 }
 
 /// Returns where the first master after the epoch `known` began. A log without that epoch has been cut or founded anew,
-/// and only its last election counts. The founder has epoch 1, and succeeds nobody.
+/// and only its last election counts. The founder has epoch 1, and succeeds nobody, unless `known` is
+/// [`Epoch::OPEN`]: an unlisted election may hide behind that epoch.
 pub fn fork_since(known: Epoch, epochs: &[Epoch]) -> Option<u64> {
     let next =
         epochs.iter().position(|it| *it == known && it.epoch > 0).map_or(epochs.len().saturating_sub(1), |at| at + 1);

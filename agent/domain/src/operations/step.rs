@@ -113,7 +113,7 @@ pub struct Memory {
     /// Since when each condition has held.
     timers: BTreeMap<String, Timestamp>,
     pub(super) puts: BTreeMap<BrokerName, Puts>,
-    /// The stages of an upgrade in this generation. Making them parses the cluster file five times.
+    /// The stages of an upgrade in this generation. Making them parses the cluster file several times.
     pub(super) stages: Option<Arc<[Stage]>>,
     answers: BTreeMap<Question, (Timestamp, Option<Text>)>,
     /// Why the operation has failed. It stays failed until a majority can commit that.
