@@ -1,6 +1,6 @@
 //! Tests members that return with a store that the group has left behind.
 
-use super::past::{GROUP, create, expire, grow, is_acknowledged, queue, send};
+use super::past::{GROUP, create, delivers, expire, grow, is_acknowledged, queue, send};
 use crate::{
     lab::Lab,
     members::member,
@@ -42,6 +42,28 @@ fn is_stale_after(lab: &mut Lab, script: &str) {
     lab.until_reason("vm2", GROUP, "waits-for-config-host");
     assert_eq!(lab.instance("vm2", GROUP).unwrap().in_sync_at, None);
     until_back(lab, &["vm1"]);
+}
+
+/// No repair can close the gap between the two logs.
+pub fn a_master_from_a_copy_older_than_the_retention_advises_a_promotion(lab: &mut Lab) {
+    let in_folder = |lab: &Lab, script| lab.host("vm1").ok(&["sh", "-ec", &format!("cd /{DATA}/{GROUP}; {script}")]);
+    send(lab, GROUP, "Warm", "old", 5);
+    in_folder(lab, "cp -a store /root/older");
+    grow(lab, GROUP, 40);
+    ["vm2", "vm1"].iter().for_each(|host| expire(lab, host));
+    create(lab, GROUP, "Young");
+    let bodies = send(lab, GROUP, "Young", "young", 20);
+    in_folder(lab, "systemctl stop rocketmq-agent rocketmq-broker-a; rm -r store/*; cp -a /root/older/. store");
+    lab.vm("vm1").ok(&["systemctl", "start", "--no-block", "rocketmq-agent", "rocketmq-broker-a"]);
+    lab.until_reason("vm1", GROUP, "master-behind");
+    let reasons = lab.instance("vm1", GROUP).unwrap().reasons;
+    assert!(
+        reasons.iter().any(|it| it.fix.contains("`rocketmq-agent group promote broker-a --to vm2`")),
+        "{reasons:?}"
+    );
+    lab.vm("vm1").ok(&["rocketmq-agent", "group", "promote", GROUP, "--to", "vm2", "--yes"]);
+    lab.until_ready();
+    delivers(lab, "Young", "YoungReader", &bodies);
 }
 
 /// The new master has deleted all offsets of the old one, so no comparison finds their fork.

@@ -26,6 +26,10 @@ const OUTAGE: Duration = Duration::from_secs(300);
 /// Sends are back when a group has acknowledged them for so many steps in a row.
 const STREAK: u32 = 12;
 
+fn is_beyond_repair(point: &Point) -> bool {
+    point.id == "master-behind" && point.cause.values.contains_key("cure")
+}
+
 /// Returns the command for a finding, and the host to type it on.
 fn remedy(point: &Point) -> Option<(Option<HostName>, Command)> {
     let named_host = || point.cause.values.get("host")?.parse::<HostName>().ok();
@@ -38,7 +42,7 @@ fn remedy(point: &Point) -> Option<(Option<HostName>, Command)> {
             None => ("rocketmq-agent confirm", Command::Confirm),
         },
         "group-leaves" => ("group recommission", Command::Recommission(group()?)),
-        "master-empty" => {
+        id if id == "master-empty" || is_beyond_repair(point) => {
             let accept_stale = point.next.iter().any(|advice| advice.contains("--accept-stale"));
             ("group promote", Command::Promote { group: group()?, accept_stale })
         }
@@ -166,8 +170,9 @@ impl World {
                 return Err(self.stuck("the cluster does not become whole"));
             }
             self.repair();
+            let cures: Vec<_> = self.explain().iter().filter(|it| is_beyond_repair(it)).filter_map(remedy).collect();
             for (at, command) in self.remedies() {
-                if self.is_due(at, &command) {
+                if self.is_due(at, &command) || cures.contains(&(Some(self.hosts[at].name.clone()), command.clone())) {
                     // A restart of the only master is an outage that the advice announces.
                     self.clients.expects_no_failure &= !matches!(command, Command::Order(Order::RestartNow, _));
                     self.command(at, &command, 0);

@@ -160,6 +160,7 @@ fn store_faults_make_no_empty_master_and_leave_no_dead_end() {
     let expected = [
         "short store",
         "older store",
+        "expired copy",
         "store cut under a start",
         "store emptied under Java",
         "unread files deleted",
@@ -172,6 +173,12 @@ fn store_faults_make_no_empty_master_and_leave_no_dead_end() {
 #[test]
 fn retention_loses_no_younger_message_and_leaves_no_dead_end() {
     check((retention::cluster, schedule::play), 4, &["store set aside", "switchover done", "power loss"]);
+}
+
+/// The first has a trial that later commits carry on, and the second an heir that retention has left behind.
+#[test]
+fn rare_sequences_under_retention_break_no_rule() {
+    assert_eq!(play((retention::cluster, schedule::play), [1182, 1436].into_iter()).1, Vec::<u64>::new());
 }
 
 #[test]

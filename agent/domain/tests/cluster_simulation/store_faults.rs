@@ -19,6 +19,7 @@ pub fn play(world: &mut World, seed: u64) -> Checked {
         unfit_heir,
         expired_slave,
         expired_master,
+        expired_copy,
         any_moment,
         any_moment,
     ];
@@ -151,6 +152,22 @@ fn expired_master(world: &mut World, Pair { master, .. }: &Pair) -> Checked {
     world.cut_off(*master);
     world.boot(*master);
     world.run(45)
+}
+
+/// The master boots with a copy of its store that is older than the retention.
+fn expired_copy(world: &mut World, Pair { group, master, .. }: &Pair) -> Checked {
+    let length = world.unit_mut(*master, group).store.log.len();
+    world.retention = Some(Duration::from_secs(120));
+    world.run(90)?;
+    world.retention = None;
+    world.switch_off(*master, true);
+    let store = &mut world.unit_mut(*master, group).store;
+    store.start = 0;
+    store.cut(length);
+    store.clamp_offsets();
+    world.event(*master, "expired copy");
+    world.boot(*master);
+    world.run(20)
 }
 
 /// A host boots with an emptied or older store at any moment of planned operations. The operator follows `explain`.

@@ -11,6 +11,7 @@ use crate::{
     rocketmq::commit_log::{Extent, Filled, TailState},
     vocabulary::{Cause, Role, Size},
 };
+use std::ops::Range;
 
 /// The most that a repair takes back, in bytes. A 5.5.0 broker builds its queues only over the last 10 GiB of a log
 /// that was not closed (`conf::broker`). Older messages would be there, but nobody could read them.
@@ -31,6 +32,7 @@ impl Attempt<'_> {
             Lengths::Refused(cause) => return self.waits(cause),
             Lengths::Compare(range) => range,
         };
+        self.require_overlap(peer, own, &range)?;
         let mut end = own.end;
         while let Some(tails) = self.tails(peer, &range, Role::Master)? {
             let from = match tails {
@@ -41,7 +43,7 @@ impl Attempt<'_> {
             };
             if range.end - from >= MOST {
                 let why = text!("a repair fetches less than {}", "修复只取少于 {} 的数据", Size(MOST));
-                return self.lacks(member.behind(&Size(range.end - from), &why, None));
+                return self.lacks(self.beyond_repair(peer, range.end - from, &why));
             }
             self.note_lack(member.repairing(0, range.end - from, None))?;
             // A file that was created the moment before has no length yet.
@@ -58,6 +60,27 @@ impl Attempt<'_> {
         }
         self.cut_slave(peer, end, other)?;
         Ok(grounds_after(self.progress.repair))
+    }
+
+    /// A log with a gap cannot be read, so the master needs all from its own end.
+    fn require_overlap(&self, peer: &Peer, own: &Extent, of_slave: &Range<u64>) -> Flow<()> {
+        if own.end >= of_slave.start {
+            return Ok(());
+        }
+        let why = text!("its own log ends before the slave's begins", "它自己的日志在从节点的日志开始之前就结束了");
+        self.lacks(self.beyond_repair(peer, of_slave.end - of_slave.start, &why))
+    }
+
+    /// Returns the finding that only a promotion keeps the other member's `bytes`.
+    fn beyond_repair(&self, peer: &Peer, bytes: u64, why: &Text) -> Cause {
+        let (member, host) = (self.member(peer), &peer.host);
+        // The other member of an heir has missed this timeline.
+        let (group, flag) = (member.instance, if self.facts.missed().is_some() { " --accept-stale" } else { "" });
+        let cure = text!(
+            "keep them with `rocketmq-agent group promote {group} --to {host}{flag}`",
+            "用 `rocketmq-agent group promote {group} --to {host}{flag}` 保留它们"
+        );
+        member.behind(&Size(bytes), why, (self.facts.role() == Role::Master).then_some(&cure))
     }
 
     /// The slave may go away during the copy, and the master must not start on its silence then.
@@ -102,6 +125,7 @@ impl Attempt<'_> {
         if ask!(self, fork, Offset)?.is_some() {
             return Ok(Grounds::Promoted);
         }
+        self.require_overlap(peer, own, &range)?;
         let behind = |end: u64| member.behind(&Size(other.end - end), why, None);
         match other.end.saturating_sub(own.end) {
             0 => {}
