@@ -20,6 +20,8 @@ use std::{
 use tokio::{task::JoinHandle, time::sleep};
 
 const BETWEEN_LOOKS: Duration = Duration::from_secs(1);
+/// A slave can seem empty for one round after its group's first message, as when a drill follows `smoke`.
+const SETTLING: Duration = Duration::from_secs(15);
 /// The time limit for the cluster to recover.
 const PATIENCE: Duration = Duration::from_secs(300);
 /// An order to stop has arrived by then, and no JVM has ended yet.
@@ -49,7 +51,11 @@ pub(super) struct Victims {
 impl Victims {
     /// Finds them, if the cluster can bear it. `wanted` is an instance, `host` or `agent`; `broker` or nothing means a master.
     pub async fn find(wanted: Option<&InstanceName>, agent: SocketAddr, socket: PathBuf) -> anyhow::Result<Self> {
-        let report = status::of_agent(agent).await?;
+        let (mut report, began) = (status::of_agent(agent).await?, Instant::now());
+        while report.verdict != Verdict::Ok && began.elapsed() < SETTLING {
+            sleep(BETWEEN_LOOKS).await;
+            report = status::of_agent(agent).await?;
+        }
         if report.verdict != Verdict::Ok {
             bail!(text!(
                 "the cluster is not healthy: see `rocketmq-agent status`",
