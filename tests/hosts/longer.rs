@@ -102,7 +102,7 @@ pub fn stories() -> Vec<Suite<Lab>> {
         },
         Suite {
             name: "acting",
-            lab: || Lab::new("bookworm", "5.5.0", "2m-2s-sync", &["vm1", "vm2"]),
+            lab: || Lab::new("bookworm", "5.5.0", "2m-2s-sync", &["vm1", "vm2"]).with_optimised_brokers(),
             claims: claims![Lab:
                 bring_up::the_package_and_one_file_bring_up_four_brokers_in_sync,
                 acting::acting_slaves_are_rolled_out_and_no_send_fails,

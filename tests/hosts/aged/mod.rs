@@ -62,7 +62,7 @@ pub fn of_timers() -> Vec<Suite<Lab>> {
         },
         suite!(
             "due-acting",
-            readme("5.5.0").with_timers().with_acting_slaves(),
+            readme("5.5.0").with_acting_slaves(),
             due::a_restart_beside_an_acting_slave_loses_no_timer
         ),
     ]

@@ -64,7 +64,7 @@ pub fn suites() -> Vec<Suite<Lab>> {
         },
         suite!(
             "grpc-acting",
-            with_proxies(readme("5.5.0").with_timers().with_acting_slaves()),
+            with_proxies(readme("5.5.0").with_acting_slaves()),
             grpc::consumers_behind_a_proxy_are_counted,
             grpc::a_push_consumer_that_starts_while_a_host_is_off_reads_both_groups,
         ),

@@ -139,9 +139,7 @@ impl Lab {
 
     /// Lets slaves stand in for lost masters.
     pub fn with_acting_slaves(self) -> Self {
-        let file = fs::read_to_string(self.cluster_file()).unwrap().replace(NO_TIMERS, "");
-        fs::write(self.cluster_file(), file.replacen("[broker]\n", "[broker]\nacting = true\n", 1)).unwrap();
-        self
+        self.with_timers().edited(|file| file.replacen("[broker]\n", "[broker]\nacting = true\n", 1))
     }
 
     /// Lets only the administrator use the brokers, and makes the lab's clients that user.
