@@ -193,6 +193,7 @@ impl Logs {
             newest,
             forks,
             promoted_at: mark::promoted_at(&member.launch),
+            clock: Some(clock::now()),
             rewind: rewind::read(&member.launch.directory).and_then(|order| order.debt()),
             is_open,
         })

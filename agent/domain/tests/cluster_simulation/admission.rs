@@ -65,6 +65,7 @@ impl World {
             newest: instance.broker.as_ref()?.newest_timeline(),
             forks: Vec::new(),
             promoted_at: unit.store.promoted_at,
+            clock: Some(self.clock(at)),
             rewind: unit.store.rewind.as_ref().and_then(Rewind::debt),
             is_open: unit.store.is_unclean,
         })

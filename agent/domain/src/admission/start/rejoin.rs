@@ -46,13 +46,21 @@ impl Attempt<'_> {
             }
             (false, true) => {
                 let gives_up = timeline.gives_up(!self.notes()?.branches.forks(&peer.host).is_empty());
-                let until =
-                    if gives_up { other.promoted_at.unwrap_or(Timestamp(u64::MAX)) } else { Timestamp::default() };
+                let until = if gives_up { self.time_of_promotion(&other)? } else { Timestamp::default() };
                 self.follow(peer, &own, &other, Some(until))
             }
             (_, false) => self.lacks(self.other_master(peer, None)),
         };
         heard(outcome)?.or_else(|failure| self.lacks(self.other_master(peer, Some(failure.why()))))
+    }
+
+    /// Returns when the other member was promoted, by the slower of both clocks. By a clock that is ahead, all that this
+    /// member stored as a second master would seem older, and no consumer would be moved back.
+    fn time_of_promotion(&mut self, other: &Extent) -> Flow<Timestamp> {
+        let Some(at) = other.promoted_at else { return Ok(Timestamp(u64::MAX)) };
+        let Some(clock) = other.clock else { return Ok(at) };
+        let (_, now) = ask!(self, Question::Clock, Clock)?;
+        Ok(Timestamp(at.0.saturating_sub(clock.0.saturating_sub(now.0))))
     }
 
     /// Lets a promoted slave continue where the old master stopped, with the rewind that this master owed.

@@ -44,6 +44,9 @@ pub struct Extent {
     /// Of a master: when it was promoted.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub promoted_at: Option<Timestamp>,
+    /// Its host's clock at this answer. Older agents do not tell it.
+    #[serde(default)]
+    pub clock: Option<Timestamp>,
     /// Of a master: the fork and the time of a rewind that its broker has not taken. Its successor inherits that.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub rewind: Option<(u64, Timestamp)>,
@@ -71,6 +74,7 @@ impl Default for Extent {
             newest,
             forks: Vec::new(),
             promoted_at: None,
+            clock: None,
             rewind: None,
             is_open: false,
         }
