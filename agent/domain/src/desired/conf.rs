@@ -7,7 +7,7 @@ use crate::{
     placement::{BrokerSeat, ControllerSeat, ServiceSeat},
     rocketmq::{
         acl::Acl,
-        catalogue::{File, Kind, Standing, standing},
+        catalogue::{File, Kind, standing},
         properties::{self, FIRST_LINE},
     },
     topology::{EXPORTER_GRPC, Host, Jar, JvmSettings, Mode, Topology},
@@ -31,10 +31,8 @@ pub fn text(lines: &Lines) -> String {
 /// text.
 pub fn json(version: Version, lines: &Lines) -> String {
     let typed = |key: &str, value: &str| {
-        let is_text = match standing(File::Proxy, key, version) {
-            Standing::Known(key) | Standing::Neighbours(key, _) => matches!(key.kind, Kind::Text | Kind::Choice(_)),
-            _ => false,
-        };
+        let is_text =
+            standing(File::Proxy, key, version).key().is_some_and(|it| matches!(it.kind, Kind::Text | Kind::Choice(_)));
         let bare = value.parse::<i64>().is_ok() || matches!(value, "true" | "false");
         if bare && !is_text { value.to_owned() } else { serde_json::Value::from(value).to_string() }
     };

@@ -6,7 +6,7 @@ use crate::{
     language::Text,
     rocketmq::{
         acl::{self, holds_secret},
-        catalogue::{self, File, Standing},
+        catalogue::{self, File},
         flush, properties,
     },
     topology,
@@ -75,11 +75,8 @@ pub fn merged(by_hand: &[u8], rendered: &str, version: Version) -> String {
 /// Returns whether a line changes anything: RocketMQ has the key with another default, and the key does not follow from
 /// the cluster file. A file that RocketMQ itself wrote contains every key.
 pub(crate) fn is_set(key: &str, value: &str, version: Version) -> bool {
-    let default = match catalogue::standing(File::Broker, key, version) {
-        Standing::Known(key) | Standing::Neighbours(key, _) => key.default,
-        Standing::OfOtherReleases(..) | Standing::Unknown => return false,
-    };
-    value.trim() != default && topology::derived(File::Broker, key).is_none()
+    catalogue::standing(File::Broker, key, version).key().is_some_and(|it| value.trim() != it.default)
+        && topology::derived(File::Broker, key).is_none()
 }
 
 /// Compares a hand-written properties file with the rendered one. `lengths` are those of the files in the broker's

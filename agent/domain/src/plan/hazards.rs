@@ -7,7 +7,7 @@ use crate::{
     placement::Placement,
     rocketmq::{
         acl::{Acl, Generation},
-        catalogue::{self, File, Standing, quirks},
+        catalogue::{self, File, quirks},
         releases,
     },
     topology::{Topology, tls},
@@ -106,10 +106,7 @@ fn left_behind(before: &Placement, after: &Placement) -> Vec<Text> {
 }
 
 fn default(key: &str, version: Version) -> Option<String> {
-    match catalogue::standing(File::Broker, key, version) {
-        Standing::Known(key) | Standing::Neighbours(key, _) => Some(key.default.to_owned()),
-        _ => None,
-    }
+    Some(catalogue::standing(File::Broker, key, version).key()?.default.to_owned())
 }
 
 #[cfg(test)]

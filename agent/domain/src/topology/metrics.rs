@@ -3,7 +3,7 @@
 
 use crate::{
     cluster_file::{At, ClusterFile, JvmFile, choices::Native},
-    rocketmq::catalogue::{File, Standing, standing},
+    rocketmq::catalogue::{File, standing},
 };
 use std::collections::btree_map::Entry;
 
@@ -30,9 +30,7 @@ pub(super) fn expand(file: &mut ClusterFile) {
         }
     };
     let version = file.version.as_ref().map(|version| version.value);
-    let has_it = |kind| {
-        version.is_some_and(|it| matches!(standing(kind, KIND, it), Standing::Known(_) | Standing::Neighbours(..)))
-    };
+    let has_it = |kind| version.is_some_and(|it| standing(kind, KIND, it).key().is_some());
     let with_port = |port: u16| [keys.as_slice(), &[(PORT, port.to_string())]].concat();
     let by_hand = file.broker.jvm.config.contains_key(HOST);
     add(&mut file.broker.jvm, &keys);

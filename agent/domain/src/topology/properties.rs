@@ -61,14 +61,14 @@ impl Rules<'_> {
             Standing::OfOtherReleases(_, last) => catalogue::standing(self.file, name, last),
             standing => standing,
         });
-        let default = match (self.file, name, standing) {
+        let default = match (self.file, name, standing.and_then(Standing::key)) {
             // The start-up code sets these, not the classes.
             (File::Broker, "listenPort", _) => MASTER_PORT.to_string(),
             (File::Namesrv, "listenPort", _) => NAMESRV_PORT.to_string(),
             (File::Broker, "brokerClusterName", _) => "DefaultCluster".to_owned(),
             // From 5.3.3 on, the catalogue has no default for it.
             (File::Broker, "aclEnable", _) => "false".to_owned(),
-            (.., Some(Standing::Known(key) | Standing::Neighbours(key, _))) => key.default.to_owned(),
+            (.., Some(key)) => key.default.to_owned(),
             _ => return false,
         };
         default == value || matches!(default.as_str(), "true" | "false") && default.eq_ignore_ascii_case(value)

@@ -10,7 +10,7 @@ use crate::{
     rocketmq::{
         acl,
         catalogue::{
-            File, Standing,
+            File,
             quirks::{FRAME_LIMIT, FRAME_OPTION},
             standing,
         },
@@ -35,10 +35,8 @@ pub(super) fn check_settings(
     let frame_limit = frame_limit(file);
     // A controller inside a NameServer reads the same file as the NameServer.
     let in_namesrv = is_in_namesrv(file);
-    let is_namesrvs = |key: &str| {
-        let standing = version.filter(|_| in_namesrv).map(|version| standing(File::Namesrv, key, version));
-        matches!(standing, Some(Standing::Known(_) | Standing::Neighbours(..)))
-    };
+    let is_namesrvs =
+        |key: &str| in_namesrv && version.is_some_and(|it| standing(File::Namesrv, key, it).key().is_some());
     let namesrv = properties::Rules {
         file: File::Namesrv,
         version,

@@ -3,7 +3,7 @@
 
 use crate::{
     cluster_file::{AnyText, At, ClusterFile, problem::Problems},
-    rocketmq::catalogue::{Key, Kind, Standing, every_key, quirks, standing},
+    rocketmq::catalogue::{Key, Kind, every_key, quirks, standing},
     vocabulary::{in_ascii, typed},
 };
 
@@ -26,8 +26,7 @@ pub(super) fn correct(file: &mut ClusterFile, problems: &mut Problems<'_>) {
             warn_of_blanks(value, || format!("{}.config.{name}", layer.path), problems);
             value.value = value.value.trim().to_owned();
             let known = kind.zip(version).filter(|_| every_key().any(|key| key.name == name) && !extra.contains(name));
-            if let Some(Standing::Known(key) | Standing::Neighbours(key, _)) =
-                known.map(|(kind, version)| standing(kind, name, version))
+            if let Some(key) = known.and_then(|(kind, version)| standing(kind, name, version).key())
                 && let Some(meant) = meant(key, &value.value)
             {
                 value.value = meant;

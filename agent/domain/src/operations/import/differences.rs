@@ -12,7 +12,7 @@ use crate::{
     plan::declared::{Comparison, KeyFile, Subject},
     rocketmq::{
         acl::{self, holds_secret},
-        catalogue::{self, File, Standing},
+        catalogue::{self, File},
         flush,
         online::OnlineKey,
         properties,
@@ -27,9 +27,8 @@ type Config = BTreeMap<String, String>;
 
 /// Returns one sentence for each difference. Problems for which the file itself is refused are not included.
 pub fn differences(found: &Found, text: &str) -> Vec<Text> {
-    let is_default = |key: &str, value: &str| match catalogue::standing(File::Broker, key, found.version) {
-        Standing::Known(key) | Standing::Neighbours(key, _) => key.default == value,
-        _ => false,
+    let is_default = |key: &str, value: &str| {
+        catalogue::standing(File::Broker, key, found.version).key().is_some_and(|it| it.default == value)
     };
     let is_set = |key: &str, value: &str| holds_secret(key) && !value.is_empty() && !is_default(key, value);
     let keys = found.brokers.iter().flat_map(|broker| &broker.config);
@@ -114,10 +113,10 @@ fn of_keys(broker: &Running, rendered: &Config, topology: &Topology, members: us
         if is_told_apart || is_managed || is_of_acl || follows_port || is_elected {
             return None;
         }
-        let gets = match (rendered.get(key), catalogue::standing(File::Broker, key, version)) {
+        let gets = match (rendered.get(key), catalogue::standing(File::Broker, key, version).key()) {
             (Some(value), _) => value.as_str(),
             (None, _) if catalogue::quirks::is_unlisted_default(key, is) => return None,
-            (None, Standing::Known(key) | Standing::Neighbours(key, _)) => key.default,
+            (None, Some(key)) => key.default,
             (None, _) => {
                 return Some(text!(
                     "{key} was left out: the agent knows no such key of RocketMQ {version}",

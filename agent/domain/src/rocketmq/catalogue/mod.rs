@@ -161,6 +161,16 @@ pub enum Standing {
     Unknown,
 }
 
+impl Standing {
+    /// Returns the key, if the release may accept it.
+    pub fn key(self) -> Option<&'static Key> {
+        match self {
+            Self::Known(key) | Self::Neighbours(key, _) => Some(key),
+            Self::OfOtherReleases(..) | Self::Unknown => None,
+        }
+    }
+}
+
 /// Returns how a release treats a key in a file.
 pub fn standing(file: File, name: &str, version: Version) -> Standing {
     let takes = |release: &Version| keys_in(file, *release).find(|key| key.name == name).map(|key| (*release, key));
