@@ -22,6 +22,11 @@ pub(super) fn grounds_after(repair: Option<(u64, u64)>) -> Grounds {
     repair.map_or(Grounds::Compared, |(from, bytes)| Grounds::Repaired { from, bytes })
 }
 
+/// A log with a gap cannot be read, so the master needs all from its own end.
+fn leaves_gap(own: &Extent, of_slave: &Range<u64>) -> bool {
+    own.end < of_slave.start
+}
+
 impl Attempt<'_> {
     /// Does that through the slave's agent.
     pub(super) fn repair_master(&mut self, peer: &Peer, own: &Extent, other: &Extent) -> Flow<Grounds> {
@@ -32,7 +37,10 @@ impl Attempt<'_> {
             Lengths::Refused(cause) => return self.waits(cause),
             Lengths::Compare(range) => range,
         };
-        self.require_overlap(peer, own, &range)?;
+        if leaves_gap(own, &range) {
+            let why = text!("its own log ends before the slave's begins", "它自己的日志在从节点的日志开始之前就结束了");
+            return self.lacks(self.beyond_repair(peer, range.end - range.start, &why));
+        }
         let mut end = own.end;
         while let Some(tails) = self.tails(peer, &range, Role::Master)? {
             let from = match tails {
@@ -60,15 +68,6 @@ impl Attempt<'_> {
         }
         self.cut_slave(peer, end, other)?;
         Ok(grounds_after(self.progress.repair))
-    }
-
-    /// A log with a gap cannot be read, so the master needs all from its own end.
-    fn require_overlap(&self, peer: &Peer, own: &Extent, of_slave: &Range<u64>) -> Flow<()> {
-        if own.end >= of_slave.start {
-            return Ok(());
-        }
-        let why = text!("its own log ends before the slave's begins", "它自己的日志在从节点的日志开始之前就结束了");
-        self.lacks(self.beyond_repair(peer, of_slave.end - of_slave.start, &why))
     }
 
     /// Returns the finding that only a promotion keeps the other member's `bytes`.
@@ -125,8 +124,12 @@ impl Attempt<'_> {
         if ask!(self, fork, Offset)?.is_some() {
             return Ok(Grounds::Promoted);
         }
-        self.require_overlap(peer, own, &range)?;
-        let behind = |end: u64| member.behind(&Size(other.end - end), why, None);
+        // A promotion needs that agent too. Once it answers, `repair_master` says whether one is due.
+        let cure = text!("start the agent on {host}", "启动 {host} 上的 agent");
+        let behind = |end: u64| member.behind(&Size(other.end - end), why, Some(&cure));
+        if leaves_gap(own, &range) {
+            return self.lacks(behind(range.start));
+        }
         match other.end.saturating_sub(own.end) {
             0 => {}
             MOST.. => return self.lacks(behind(own.end)),

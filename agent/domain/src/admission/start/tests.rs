@@ -5,7 +5,7 @@ use super::*;
 use crate::{
     desired::{HostFacts, Java, desired},
     placement::place,
-    rocketmq::commit_log::{Extent, Filled},
+    rocketmq::commit_log::{Extent, Filled, TailState},
     topology::read,
     vocabulary::Size,
 };
@@ -72,7 +72,10 @@ impl Scene {
             Request::Ask(Question::Extent(_)) => return Err(Failure::Silence("no answer".into())),
             Request::Ask(Question::Broker(_)) => Answer::Broker(BrokerView { log: self.slave.map(log), master: None }),
             Request::Ask(Question::Fork { .. } | Question::ForkOfBroker { .. }) => Answer::Offset(self.fork),
-            Request::Ask(Question::Tails { .. }) => Answer::Tails(None),
+            Request::Ask(Question::Tails { range, .. }) => {
+                Answer::Tails((range.end > *end).then_some(TailState::MasterLacks { from: *end }))
+            }
+            Request::Repair(Repair::Scrub(..)) => Answer::Flag(false),
             Request::Repair(Repair::FillFromBroker { range, .. }) => Answer::Filled(Filled::To(range.end)),
             other => panic!("{other:?}"),
         })
@@ -87,6 +90,17 @@ fn an_older_store_does_not_start_as_master_whoever_answers() {
     for (has_agent, slave, fork) in slaves.into_iter().flatten().chain([(false, None, None)]) {
         let outcome = Scene { notes: notes.clone(), has_agent, slave, fork, is_emptied: false }.outcome();
         assert!(matches!(&outcome, Step::Wait(it) if it.cause.id == "store-older"), "{outcome:?}");
+    }
+}
+
+#[test]
+fn a_master_that_lacks_too_much_asks_for_the_slaves_agent_and_then_for_a_promotion() {
+    for (has_agent, advice) in [(false, "start the agent on vm2"), (true, "group promote broker-a --to vm2")] {
+        let outcome = Scene { has_agent, slave: Some(9 << 30), ..Scene::default() }.outcome();
+        assert!(
+            matches!(&outcome, Step::Wait(it) if it.lacks && it.cause.fix.to_string().contains(advice)),
+            "{outcome:?}"
+        );
     }
 }
 
