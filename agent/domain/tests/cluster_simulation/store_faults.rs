@@ -141,8 +141,10 @@ fn expired_slave(world: &mut World, Pair { slave, .. }: &Pair) -> Checked {
     world.run(90)
 }
 
-/// A master that was lost for longer than the retention boots in a partition, and acknowledges.
-fn expired_master(world: &mut World, Pair { master, .. }: &Pair) -> Checked {
+/// A master that was lost for longer than the retention boots in a partition, and acknowledges. The heir's clock may be
+/// three hours ahead.
+fn expired_master(world: &mut World, Pair { master, slave, .. }: &Pair) -> Checked {
+    world.hosts[*slave].skew += world.random.choice([0, 10_800_000]).unwrap();
     world.retention = Some(2 * LIMIT);
     world.switch_off(*master, false);
     world.run(35)?;

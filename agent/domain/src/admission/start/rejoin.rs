@@ -46,8 +46,9 @@ impl Attempt<'_> {
             }
             (false, true) => {
                 let gives_up = timeline.gives_up(!self.notes()?.branches.forks(&peer.host).is_empty());
-                let until = if gives_up { self.time_of_promotion(&other)? } else { Timestamp::default() };
-                self.follow(peer, &own, &other, Some(until))
+                let promoted_at = self.time_of_promotion(&other)?;
+                let until = if gives_up { promoted_at.unwrap_or(Timestamp(u64::MAX)) } else { Timestamp::default() };
+                self.follow(peer, &own, &Extent { promoted_at, ..other }, Some(until))
             }
             (_, false) => self.lacks(self.other_master(peer, None)),
         };
@@ -56,11 +57,10 @@ impl Attempt<'_> {
 
     /// Returns when the other member was promoted, by the slower of both clocks. By a clock that is ahead, all that this
     /// member stored as a second master would seem older, and no consumer would be moved back.
-    fn time_of_promotion(&mut self, other: &Extent) -> Flow<Timestamp> {
-        let Some(at) = other.promoted_at else { return Ok(Timestamp(u64::MAX)) };
-        let Some(clock) = other.clock else { return Ok(at) };
+    fn time_of_promotion(&mut self, other: &Extent) -> Flow<Option<Timestamp>> {
+        let (Some(at), Some(clock)) = (other.promoted_at, other.clock) else { return Ok(other.promoted_at) };
         let (_, now) = ask!(self, Question::Clock, Clock)?;
-        Ok(Timestamp(at.0.saturating_sub(clock.0.saturating_sub(now.0))))
+        Ok(Some(Timestamp(at.0.saturating_sub(clock.0.saturating_sub(now.0)))))
     }
 
     /// Lets a promoted slave continue where the old master stopped, with the rewind that this master owed.

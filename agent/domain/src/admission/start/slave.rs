@@ -22,17 +22,18 @@ impl Attempt<'_> {
         other: &Extent,
         promoted_at: Option<Timestamp>,
     ) -> Flow<Grounds> {
+        let (mut fork, mut has_common_part) = (None, false);
+        if let Lengths::Compare(range) = self.member(peer).lengths(own, other) {
+            let tails = self.tails(peer, &range, Role::Master)?;
+            fork = tails.and_then(TailState::departure);
+            has_common_part = tails.map_or(range.end, TailState::at) > range.start;
+        }
         // No comparison reaches what the master has deleted. There, only their time tells the messages of another branch.
         let expired = own.offsets().start..other.offsets().start;
-        if let Some(time) = promoted_at.and(other.promoted_at).filter(|_| !expired.is_empty())
-            && let Some(fork) = ask!(self, Question::FirstAfter(time), Offset)?
-            && expired.contains(&fork)
-        {
-            return self.leave_branch(peer, fork..own.end, other, promoted_at);
+        if let Some(time) = promoted_at.and(other.promoted_at).filter(|_| !expired.is_empty() && !has_common_part) {
+            fork = ask!(self, Question::FirstAfter(time), Offset)?.filter(|at| expired.contains(at)).or(fork);
         }
-        if let Lengths::Compare(range) = self.member(peer).lengths(own, other)
-            && let Some(fork) = self.tails(peer, &range, Role::Master)?.and_then(TailState::departure)
-        {
+        if let Some(fork) = fork {
             return self.leave_branch(peer, fork..own.end, other, promoted_at);
         }
         self.check_slave(peer, own.clone(), other)
