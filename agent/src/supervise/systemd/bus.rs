@@ -66,11 +66,25 @@ pub(super) trait Service {
     #[zbus(property)]
     fn exec_main_status(&self) -> zbus::Result<i32>;
     #[zbus(property)]
+    fn exec_start_pre(&self) -> zbus::Result<Vec<ExecCommand>>;
+    #[zbus(property)]
     fn memory_high(&self) -> zbus::Result<u64>;
     #[zbus(property)]
     fn memory_max(&self) -> zbus::Result<u64>;
     #[zbus(property)]
     fn memory_limit(&self) -> zbus::Result<u64>;
+}
+
+/// A program, its arguments, whether it may fail, four times, and the pid, code and status of its last run.
+type ExecCommand = (String, Vec<String>, bool, u64, u64, u64, u64, u32, i32, i32);
+
+/// From this exit status on, systemd could not set the process up (systemd.exec(5)).
+const SETUP_FAILURES: i32 = 200;
+
+/// Returns the pid and status of a command that made the start fail. A permit that was withdrawn is no failure.
+fn failure((_, words, may_fail, .., pid, code, status): &ExecCommand) -> Option<(u32, i32)> {
+    let least = if words.iter().any(|word| word == "await-permit") { SETUP_FAILURES } else { 1 };
+    (!may_fail && *code == CLD_EXITED && *status >= least).then_some((*pid, *status))
 }
 
 /// The state of a unit as systemd reports it.
@@ -88,7 +102,7 @@ pub(super) struct Snapshot {
     pub main_pid: u32,
     /// The result of the previous run.
     pub result: String,
-    /// The last main process, running or not. [`Snapshot::exit`] refers to it.
+    /// The last main process, running or not, or the command that failed before it. [`Snapshot::exit`] refers to it.
     pub exec_pid: u32,
     code: i32,
     status: i32,
@@ -110,7 +124,7 @@ impl Snapshot {
         let mut tries = 0;
         loop {
             let before = (service.exec_main_pid().await?, object.active_state().await?);
-            let snapshot = Self {
+            let mut snapshot = Self {
                 unit: unit.to_owned(),
                 active: before.1.clone(),
                 sub: object.sub_state().await?,
@@ -121,6 +135,12 @@ impl Snapshot {
                 code: service.exec_main_code().await?,
                 status: service.exec_main_status().await?,
             };
+            if snapshot.main_pid == 0
+                && snapshot.result == "exit-code"
+                && let Some((pid, status)) = service.exec_start_pre().await.iter().flatten().find_map(failure)
+            {
+                (snapshot.exec_pid, snapshot.code, snapshot.status) = (pid, CLD_EXITED, status);
+            }
             tries += 1;
             if tries == 5 || before == (service.exec_main_pid().await?, object.active_state().await?) {
                 return Ok(snapshot);
@@ -188,6 +208,15 @@ pub(super) fn error_name(error: &zbus::Error) -> Option<&str> {
 
 #[cfg(test)]
 mod tests {
+    #[test]
+    fn a_start_fails_by_its_setup_or_an_operators_command_but_not_by_its_permit() {
+        let fails = |word: &str, may_fail, status| {
+            super::failure(&(String::new(), vec![word.to_owned()], may_fail, 0, 0, 0, 0, 7, 1, status)).is_some()
+        };
+        assert!(fails("await-permit", false, 226) && fails("/own", false, 1));
+        assert!(!fails("await-permit", false, 1) && !fails("/own", true, 1) && !fails("/own", false, 0));
+    }
+
     #[test]
     fn a_unit_has_the_path_that_systemd_gives_it() {
         // The paths are those that `busctl tree org.freedesktop.systemd1` shows.
