@@ -6,7 +6,7 @@ use crate::{
     store::{
         branches,
         commit_log::{Source, boundary, compare, departure, fork, lost_branch},
-        elected, mark, state,
+        elected, mark, offsets, state,
     },
     supervise,
     sync::{self, LinkError, ledger::Ledger},
@@ -94,6 +94,7 @@ impl Seeker<'_> {
         });
         Ok(Notes {
             is_unclean,
+            ran_until: self.in_store(|store| offsets::last_saved(&store.root))?,
             reached: admission.reached(name).unwrap_or_default(),
             in_sync_end: mark::in_sync_end(self.launch),
             lacks,

@@ -23,7 +23,7 @@ use rocketmq_agent_domain::{
         rewind::LONGEST_REPLAY,
     },
     desired::launch::Launch,
-    vocabulary::Cause,
+    vocabulary::{Cause, Timestamp},
 };
 use serde_json::Value;
 use std::{
@@ -130,6 +130,12 @@ pub async fn newest(client: &Client, slaves: &[SocketAddr]) -> Result<(SocketAdd
         (error, _) => error,
     });
     merged.unwrap_or_else(|| Ok((SocketAddr::from(([0; 4], 0)), Offsets::new())))
+}
+
+/// Returns when a broker last saved its offsets, as it does every 5 s. The agent never writes the `.bak`.
+pub fn last_saved(store: &Path) -> Option<Timestamp> {
+    let backup = untrusted::file(&file(store).with_extension("json.bak")).ok()?;
+    backup.metadata().ok()?.modified().ok().map(Timestamp::from)
 }
 
 fn file(store: &Path) -> PathBuf {

@@ -8,7 +8,7 @@ use crate::{
     real::{LONG, until},
     silence::all_is_well,
     vm,
-    workload::Workload,
+    workload::{TOPIC, Workload},
 };
 use std::time::Duration;
 
@@ -27,9 +27,13 @@ pub fn a_master_that_acknowledged_alone_stops_when_it_is_cut_off(lab: &mut Lab) 
     lab.promote("vm2", GROUP);
     until(LONG, "the new master acknowledges", || acknowledges(lab, "vm2", GROUP, "new"));
     never(Duration::from_secs(20), "both masters acknowledge", || acknowledges(lab, "vm1", GROUP, "old"));
+    let new = ["new".to_owned()];
+    lab.without("vm1", |lab| lab.receive_all(TOPIC, "Crossing", &new));
     cut_off(&lab.vms, false);
     lab.until_ready();
     assert_eq!(lab.master_of(GROUP), "vm2");
+    // A consumer may have reached that offset on the old master, by reading "alone".
+    lab.receive_all(TOPIC, "Crossing", &new);
     all_logs_agree(lab);
 }
 

@@ -140,10 +140,11 @@ impl World {
 
     /// Lets the kernel flush, processes start and end, and systemd carry out its jobs.
     pub fn supervise(&mut self, at: usize) {
-        let (now, broken) = (self.now, self.broken_release);
+        let (now, clock, broken) = (self.now, self.clock(at), self.broken_release);
         for unit in self.hosts[at].units.values_mut() {
             let store = &mut unit.store;
             (store.flushed, store.dirty) = (store.flushed.max(store.dirty), store.log.len());
+            store.ran_until = unit.process.as_ref().map(|_| clock).or(store.ran_until);
             match &mut unit.process {
                 Some(process) if process.answers || now < process.due => {}
                 Some(process) if process.is_stopping => {

@@ -214,7 +214,9 @@ impl World {
         let own = &self.hosts[at].units[group].store;
         let mut stores = self.hosts.iter().filter_map(|host| Some(&host.units.get(group)?.store));
         stores.any(|it| {
-            it.timeline() < own.timeline() && it.log.last().is_some_and(|last| self.is_after_promotion(*last, own))
+            it.timeline() < own.timeline()
+                && (own.promoted_at.is_some_and(|at| it.ran_until > Some(at))
+                    || it.log.last().is_some_and(|last| self.is_after_promotion(*last, own)))
         })
     }
 

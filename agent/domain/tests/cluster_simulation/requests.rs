@@ -110,6 +110,7 @@ impl World {
             Question::Clock => Answer::Clock((self.now, self.clock(at))),
             Question::Notes => Answer::Notes(Box::new(Notes {
                 is_unclean: own.is_unclean,
+                ran_until: own.ran_until,
                 in_sync_end: own.in_sync_at.and(own.in_sync_end),
                 reached: own.reached,
                 lacks: own.lacks.clone(),

@@ -57,6 +57,7 @@ pub struct Store {
     /// How many of them the next flush writes.
     pub dirty: usize,
     pub is_unclean: bool,
+    pub ran_until: Option<Timestamp>,
     /// How far the agent knows that a master's log once reached.
     pub reached: u64,
     /// The timeline that it has joined, unless that is the first.

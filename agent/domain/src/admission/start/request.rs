@@ -202,6 +202,8 @@ impl Failure {
 pub struct Notes {
     /// The store was not closed cleanly.
     pub is_unclean: bool,
+    /// When its broker last ran, if the store tells.
+    pub ran_until: Option<Timestamp>,
     /// How far its log once reached on the disk as a master's; 0 if that is unknown.
     pub reached: u64,
     /// Where its log ended when it was last in sync as a slave's.

@@ -55,7 +55,9 @@ impl Attempt<'_> {
             return self.waits(cause);
         }
         let branch = ask!(self, Question::Branch(host.clone(), lost, promoted_at), Branch)?;
-        if promoted_at.is_some() && overlaps && !branch.late.ranges.is_empty() {
+        // A master that refused sends could still be read.
+        let was_readable = !branch.early.ranges.is_empty() && self.notes()?.ran_until > promoted_at;
+        if promoted_at.is_some() && overlaps && (was_readable || !branch.late.ranges.is_empty()) {
             // Both members served as master, so consumers may come over with offsets of this branch.
             match self.perform(Note::RewindOfMaster(host.clone(), fork)) {
                 Ok(_) | Err(Halt::Failure(Failure::Older)) => {}
