@@ -122,6 +122,16 @@ fn a_destroyed_disk_excuses_a_loss_only_if_the_agent_said_that_it_had_the_only_c
 }
 
 #[test]
+fn a_destroyed_disk_excuses_the_last_instant_of_a_slave_that_is_still_off() {
+    let off = |(from, to)| {
+        broken(&format!(
+            "{LOST}{from} BEGIN power-loss vm2\n{to} END power-loss vm2\n5000 BEGIN emptied-store vm1 broker-a"
+        ))
+    };
+    assert_eq!([(2300, 9000), (3000, 9000), (2300, 4000)].map(off), [vec![], vec![NothingLost], vec![NothingLost]]);
+}
+
+#[test]
 fn a_set_aside_message_is_lost_unless_the_agent_names_its_file() {
     let lines = format!("{LOST}900000 ASIDE c-sync-2\n");
     assert_eq!(broken(&lines), [NothingLost]);

@@ -148,8 +148,9 @@ fn is_excluded<'h>(history: &History<'h>, send: &Send<'h>, promise: Promise) -> 
     let is_its_host =
         |it: &&Span| it.action == Action::Blackout || history.host_of(send).is_none_or(|of| of == it.host);
     let within = |time| move |it: &&Span| it.action.loses_page_cache() && moment(it) <= send.at + time;
-    let lost_its_disk =
-        later.clone().filter(is_its_host).any(|it| it.action.destroys() && it.action != Action::FlippedBit);
+    let destruction =
+        later.clone().filter(is_its_host).find(|it| it.action.destroys() && it.action != Action::FlippedBit);
+    let lost_its_disk = destruction.is_some();
     match promise {
         Promise::Nothing => true,
         Promise::PageCache | Promise::PageCacheWithoutSkips => {
@@ -165,7 +166,10 @@ fn is_excluded<'h>(history: &History<'h>, send: &Send<'h>, promise: Promise) -> 
                 // The commit of a transaction may be written as late as its check.
                 None => history.names(&ALONE, send, |at| at + PROBE >= send.at && at <= send.at + CHECKED),
             };
-            is_blackout || (lost_its_disk && was_alone)
+            // The slave's copy was only in its page cache, and the master's went before that host returned.
+            let lost_both =
+                destruction.is_some_and(|disk| at_once.iter().any(|it| it.host != disk.host && disk.from <= it.to));
+            is_blackout || lost_both || (lost_its_disk && was_alone)
         }
     }
 }
