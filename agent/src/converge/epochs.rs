@@ -54,7 +54,7 @@ async fn note(jvm: &Jvm, goal: &Goal, instance: &Instance, epochs: &[Epoch], is_
         if is_owed {
             let (fork, now) = (fork.max(start.unwrap_or_default()), clock::now());
             let at = first_time(jvm, instance, fork).await.map_or(now, |first| first.min(now));
-            rewind::order(&instance.launch.directory, Rewind { is_unfenced: true, ..Rewind::to(fork, at) })?;
+            rewind::order(&instance.launch.directory, Rewind { is_unfenced: true, ..Rewind::of_new_master(fork, at) })?;
         }
     }
     Ok(note.write(&next)?)

@@ -274,7 +274,7 @@ impl Logs {
     pub(super) fn rewind(&self, group: &str, from: &HostName, fork: u64) -> Result<(), Refusal> {
         let launch = self.member_as(Role::Master, group, from)?.launch;
         let at = mark::promoted_at(&launch).unwrap_or_else(clock::now);
-        rewind::order(&launch.directory, Rewind::to(fork, at)).map_err(|error| failed(chain(&error)))
+        rewind::order(&launch.directory, Rewind::of_new_master(fork, at)).map_err(|error| failed(chain(&error)))
     }
 
     pub(super) fn suspect(&self, group: &str, from: &HostName, at: u64) -> Result<(), Refusal> {

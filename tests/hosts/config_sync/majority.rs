@@ -38,7 +38,7 @@ pub fn a_lost_master_is_followed_by_its_slave_while_two_of_three_decide(lab: &mu
     lab.vm(master).boot();
     lab.until_ready();
     assert_eq!((lab.master_of(GROUP), lab.in_role(GROUP, Role::Slave)), (slave, vec![master]));
-    lab.receive_all_once("Kept", "ByMajority", &sent);
+    lab.receive_all_stored_once("Kept", "ByMajority", &sent);
     logs_agree(lab, GROUP, [slave, master]);
 }
 

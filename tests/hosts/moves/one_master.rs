@@ -3,13 +3,14 @@
 use crate::{
     commit_logs::all_logs_agree,
     lab::Lab,
-    members::{PATIENCE, acknowledges, never, runs_as_master, until_it_has_the_topic},
+    members::{PATIENCE, acknowledges, member, never, runs_as_master, until_it_has_the_topic},
     one_file::{cut_off, generation},
     real::{LONG, until},
     silence::all_is_well,
     vm,
     workload::{TOPIC, Workload},
 };
+use rocketmq_agent::rocketmq::remoting::SubscriptionGroup;
 use std::time::Duration;
 
 const GROUP: &str = "broker-b";
@@ -26,7 +27,10 @@ pub fn a_master_that_acknowledged_alone_stops_when_it_is_cut_off(lab: &mut Lab) 
     lab.vm("vm2").exec(&["timeout", "10", "rocketmq-agent", "start", GROUP]);
     lab.promote("vm2", GROUP);
     until(LONG, "the new master acknowledges", || acknowledges(lab, "vm2", GROUP, "new"));
+    a_group_that_the_heir_did_not_know_goes_back(lab, "vm2", GROUP);
     never(Duration::from_secs(20), "both masters acknowledge", || acknowledges(lab, "vm1", GROUP, "old"));
+    let order = lab.host("vm2").path(&format!("{}/{GROUP}/notes/rewind.json", vm::DATA));
+    until(LONG, "the promotion's own rewind ends", || !order.exists());
     let new = ["new".to_owned()];
     lab.without("vm1", |lab| lab.receive_all(TOPIC, "Crossing", &new));
     cut_off(&lab.vms, false);
@@ -35,6 +39,16 @@ pub fn a_master_that_acknowledged_alone_stops_when_it_is_cut_off(lab: &mut Lab) 
     // A consumer may have reached that offset on the old master, by reading "alone".
     lab.receive_all(TOPIC, "Crossing", &new);
     all_logs_agree(lab);
+}
+
+fn a_group_that_the_heir_did_not_know_goes_back(lab: &Lab, host: &str, group: &str) {
+    let heir = member(lab, host, group);
+    let beyond = lab.wait(heir.max_offset(TOPIC, 0)).unwrap() + 1;
+    lab.wait(heir.create_subscription_group(&SubscriptionGroup::new("Young"))).unwrap();
+    lab.wait(heir.set_offset("Young", TOPIC, 0, beyond)).unwrap();
+    until(LONG, "the young group goes back", || {
+        lab.wait(heir.consumer_offsets()).is_ok_and(|all| all[&format!("{TOPIC}@Young")][&0] < beyond)
+    });
 }
 
 fn promote_while_vm2_is_off(lab: &mut Lab, prefix: &str) -> Workload {

@@ -71,7 +71,7 @@ pub fn a_master_that_returns_after_a_promotion_follows_and_keeps_what_only_it_ha
     sender.until_acknowledged_by(GROUP, RATE as usize);
     let sent = sender.stop_with_retries();
     all_logs_agree(lab);
-    lab.receive_all_once("Kept", "followed", &sent);
+    lab.receive_all_stored_once("Kept", "followed", &sent);
 }
 
 /// Stops the sender and checks that every acknowledged message is there exactly once, and on both members.

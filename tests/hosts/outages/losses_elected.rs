@@ -46,7 +46,7 @@ fn lose_in_turn(lab: &mut Lab) -> Sent {
 
 pub fn a_group_of_controllers_whose_hosts_lose_their_power_keeps_what_was_acknowledged(lab: &mut Lab) {
     let sent = lose_in_turn(lab);
-    lab.receive_all_once("Kept", "elected", &sent);
+    lab.receive_all_stored_once("Kept", "elected", &sent);
     println!("  {} acknowledged, all received", sent.acknowledged.len());
 }
 

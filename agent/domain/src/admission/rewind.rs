@@ -131,6 +131,11 @@ impl Rewind {
         Self { fork, at, ceilings, may_lack_groups: false, is_applied: false, is_overdue: false, is_unfenced: false }
     }
 
+    /// Returns the order of a former slave, which has not copied the offsets of the youngest groups and queues.
+    pub fn of_new_master(fork: u64, at: Timestamp) -> Self {
+        Self { may_lack_groups: true, ..Self::to(fork, at) }
+    }
+
     /// Returns whether the master must refuse sends for this order.
     pub fn is_fence(&self) -> bool {
         !self.is_applied && !self.is_overdue && !self.is_unfenced
@@ -145,7 +150,7 @@ impl Rewind {
     /// have read more than a master has that crashed, or whose store is emptied or restored.
     pub fn of_heir(master: &Extent, end: u64, now: Timestamp) -> Option<Self> {
         let may_be_short = master.is_open || master.end < end;
-        master.rewind.or(may_be_short.then_some((end, now))).map(|(fork, at)| Self::to(fork, at))
+        master.rewind.or(may_be_short.then_some((end, now))).map(|(fork, at)| Self::of_new_master(fork, at))
     }
 
     pub fn warning(&self) -> Option<Cause> {

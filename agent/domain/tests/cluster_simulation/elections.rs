@@ -167,7 +167,7 @@ impl World {
         let could_fix = has_leader && election.is_some();
         process.quorum.looks = if is_due { process.quorum.looks + u32::from(could_fix) } else { 0 };
         if let Some(fork) = election.and_then(|it| it.fork.take()) {
-            unit.store.order(Rewind::to(fork, clock));
+            unit.store.order(Rewind::of_new_master(fork, clock));
         }
     }
 

@@ -97,7 +97,7 @@ impl World {
             Request::Note(Note::InheritedRewind(order)) => store.order(order),
             Request::Note(Note::RewindOfMaster(_, fork)) => {
                 self.by_agent(seeker)?;
-                self.unit_mut(other, name).store.order(Rewind::to(fork, clock));
+                self.unit_mut(other, name).store.order(Rewind::of_new_master(fork, clock));
             }
         }
         Ok(Answer::Done)

@@ -247,7 +247,7 @@ impl RunningCluster {
         self.receive_and_count(topic, group, sent, false);
     }
 
-    /// Checks only the number of places. A master that has lost its power moves consumers back for two minutes, also
+    /// Checks only the number of places. A new master, or one that lost its power, moves consumers back for two minutes, also
     /// those that connect meanwhile.
     pub fn receive_all_stored_once(&self, topic: &str, group: &str, sent: &Sent) {
         self.receive_and_count(topic, group, sent, true);

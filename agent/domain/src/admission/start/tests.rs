@@ -115,7 +115,7 @@ fn only_a_master_without_an_answer_begins_a_branch_and_moves_consumers_back() {
         Step::Grant(grant) => (grant.unheard.len(), grant.consumers),
         other => panic!("{other:?}"),
     };
-    let back = Consumers::GoBack(RewindOrder { fork: 2000, asks_slaves: false, is_unclean: false });
+    let back = Consumers::GoBack(RewindOrder { fork: 2000, asks_slaves: false, may_lack_groups: false });
     assert_eq!([grant(None), grant(Some(2000))], [(1, back), (0, Consumers::Stay)]);
 }
 
