@@ -84,8 +84,9 @@ impl Seeker<'_> {
 
     fn notes(&self) -> anyhow::Result<Notes> {
         let (admission, name) = (self.admission, self.name());
-        let (is_unclean, has_epochs) =
-            self.in_store(|store| (store.abort().exists(), elected::has_epochs(&store.root)))?;
+        let (is_unclean, has_epochs, ran_until) = self.in_store(|store| {
+            (store.abort().exists(), elected::has_epochs(&store.root), offsets::last_saved(&store.root))
+        })?;
         let id =
             if self.launch.role == Role::Member { self.in_store(|store| elected::id(&store.root))?? } else { None };
         // A note that cannot be read rules out a start on silence. The grant after a comparison replaces it.
@@ -94,7 +95,7 @@ impl Seeker<'_> {
         });
         Ok(Notes {
             is_unclean,
-            ran_until: self.in_store(|store| offsets::last_saved(&store.root))?,
+            ran_until,
             reached: admission.reached(name).unwrap_or_default(),
             in_sync_end: mark::in_sync_end(self.launch),
             lacks,

@@ -56,17 +56,15 @@ pub struct RewindOrder {
     pub fork: u64,
     /// The slaves' offsets are of the same branch.
     pub asks_slaves: bool,
-    /// The stored offsets may lack consumer groups.
-    pub may_lack_groups: bool,
 }
 
 impl RewindOrder {
     /// Returns the order to keep. No consumer goes on behind the furthest of its stored offsets.
     pub fn with(self, own: &Offsets, of_slaves: Option<Offsets>, now: Timestamp) -> Rewind {
-        let may_lack_groups = self.may_lack_groups && of_slaves.is_none();
         Rewind {
+            // A group may have begun on another member, or after the last save.
+            may_lack_groups: of_slaves.is_none(),
             ceilings: furthest(own, &of_slaves.unwrap_or_default()),
-            may_lack_groups,
             ..Rewind::to(self.fork, now)
         }
     }
@@ -91,7 +89,7 @@ impl Grant {
         let consumers = match facts.role() {
             Role::Member if joins.is_some() => return None,
             Role::Slave => Consumers::Stay,
-            _ => Consumers::GoBack(RewindOrder { fork: end, asks_slaves: false, may_lack_groups: true }),
+            _ => Consumers::GoBack(RewindOrder { fork: end, asks_slaves: false }),
         };
         Some(Self { consumers, joins, end: Some(end), ..Self::plain(facts.partners().first()?, Grounds::LossAccepted) })
     }
@@ -119,8 +117,7 @@ impl Attempt<'_> {
                 ("instance", instance),
             ]));
         }
-        let may_lack_groups = notes.is_unclean || grant.joins.is_some();
-        let order = RewindOrder { fork: own.end, asks_slaves: false, may_lack_groups };
+        let order = RewindOrder { fork: own.end, asks_slaves: false };
         let (order, unheard) = match standing {
             Standing::Candidate { may_be_short } => (may_be_short.then_some(order), BTreeSet::new()),
             _ => self.of_master(order, &all, &own, &notes),

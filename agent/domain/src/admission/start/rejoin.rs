@@ -67,7 +67,7 @@ impl Attempt<'_> {
     fn inherit(&mut self, peer: &Peer, timeline: &Timeline, own: &Extent, other: &Extent) -> Flow<Grounds> {
         // The old master began a branch before this slave heard of it. Consumers have that branch's offsets.
         if let Some(fork) = self.fork(&Peer { own_role: Role::Slave, ..peer.clone() }, &other.forks, other, own)? {
-            self.perform(Note::Rewind(RewindOrder { fork, asks_slaves: false, may_lack_groups: true }))?;
+            self.perform(Note::Rewind(RewindOrder { fork, asks_slaves: false }))?;
             return Ok(Grounds::Promoted);
         }
         let grounds = self.compare(peer, own, other)?;

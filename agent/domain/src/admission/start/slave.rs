@@ -56,7 +56,8 @@ impl Attempt<'_> {
         }
         let branch = ask!(self, Question::Branch(host.clone(), lost, promoted_at), Branch)?;
         // A master that refused sends could still be read.
-        let was_readable = !branch.early.ranges.is_empty() && self.notes()?.ran_until > promoted_at;
+        let was_readable =
+            !branch.early.ranges.is_empty() && self.notes()?.ran_until.is_none_or(|end| Some(end) > promoted_at);
         if promoted_at.is_some() && overlaps && (was_readable || !branch.late.ranges.is_empty()) {
             // Both members served as master, so consumers may come over with offsets of this branch.
             match self.perform(Note::RewindOfMaster(host.clone(), fork)) {

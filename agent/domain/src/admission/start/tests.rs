@@ -115,7 +115,7 @@ fn only_a_master_without_an_answer_begins_a_branch_and_moves_consumers_back() {
         Step::Grant(grant) => (grant.unheard.len(), grant.consumers),
         other => panic!("{other:?}"),
     };
-    let back = Consumers::GoBack(RewindOrder { fork: 2000, asks_slaves: false, may_lack_groups: false });
+    let back = Consumers::GoBack(RewindOrder { fork: 2000, asks_slaves: false });
     assert_eq!([grant(None), grant(Some(2000))], [(1, back), (0, Consumers::Stay)]);
 }
 
@@ -153,4 +153,11 @@ fn an_empty_member_of_dledger_cannot_help_to_elect_one_that_lacks_messages() {
     }
     assert!(votes(&[[Some(900), Some(500)], [Some(1200), Some(900)]]), "under load, a follower is always behind");
     assert!(votes(&[[None, Some(0)]]), "a new group");
+}
+
+#[test]
+fn a_rewind_without_the_slaves_offsets_awaits_unknown_groups() {
+    let order = RewindOrder { fork: 2000, asks_slaves: false };
+    let awaits = |of_slaves| order.with(&Default::default(), of_slaves, std::time::UNIX_EPOCH.into()).may_lack_groups;
+    assert!(awaits(None) && !awaits(Some(Default::default())));
 }
