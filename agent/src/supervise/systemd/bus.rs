@@ -76,7 +76,7 @@ pub(super) trait Service {
 }
 
 /// A program, its arguments, whether it may fail, four times, and the pid, code and status of its last run.
-type ExecCommand = (String, Vec<String>, bool, u64, u64, u64, u64, u32, i32, i32);
+pub(super) type ExecCommand = (String, Vec<String>, bool, u64, u64, u64, u64, u32, i32, i32);
 
 /// From this exit status on, systemd could not set the process up (systemd.exec(5)).
 const SETUP_FAILURES: i32 = 200;
@@ -137,7 +137,7 @@ impl Snapshot {
             };
             if snapshot.main_pid == 0
                 && snapshot.result == "exit-code"
-                && let Some((pid, status)) = service.exec_start_pre().await.iter().flatten().find_map(failure)
+                && let Some((pid, status)) = service.exec_start_pre().await?.iter().find_map(failure)
             {
                 (snapshot.exec_pid, snapshot.code, snapshot.status) = (pid, CLD_EXITED, status);
             }

@@ -3,6 +3,9 @@
 //! It really runs the units' commands, through a shell that handles double quotes as systemd does. After a crash a unit
 //! stays in auto-restart until somebody restarts or stops it.
 
+mod objects;
+
+use objects::{ServiceObject, UnitObject};
 use rustix::process::{Pid, Signal, kill_process};
 use std::{
     collections::BTreeMap,
@@ -339,61 +342,4 @@ impl Manager {
         unit: String,
         result: String,
     ) -> zbus::Result<()>;
-}
-
-struct UnitObject {
-    name: String,
-    state: Arc<Mutex<State>>,
-}
-
-#[interface(name = "org.freedesktop.systemd1.Unit")]
-impl UnitObject {
-    #[zbus(property)]
-    fn active_state(&self) -> String {
-        self.state.lock().unwrap().questions += 1;
-        self.state.lock().unwrap().loaded[&self.name].active.clone()
-    }
-
-    #[zbus(property)]
-    fn sub_state(&self) -> String {
-        self.state.lock().unwrap().loaded[&self.name].sub.clone()
-    }
-
-    #[zbus(property)]
-    fn job(&self) -> (u32, OwnedObjectPath) {
-        (0, OwnedObjectPath::try_from("/").unwrap())
-    }
-}
-
-struct ServiceObject {
-    name: String,
-    state: Arc<Mutex<State>>,
-}
-
-#[interface(name = "org.freedesktop.systemd1.Service")]
-impl ServiceObject {
-    #[zbus(property, name = "MainPID")]
-    fn main_pid(&self) -> u32 {
-        self.state.lock().unwrap().loaded[&self.name].main_pid
-    }
-
-    #[zbus(property)]
-    fn result(&self) -> String {
-        self.state.lock().unwrap().loaded[&self.name].result.clone()
-    }
-
-    #[zbus(property, name = "ExecMainPID")]
-    fn exec_main_pid(&self) -> u32 {
-        self.state.lock().unwrap().loaded[&self.name].exec_pid
-    }
-
-    #[zbus(property)]
-    fn exec_main_code(&self) -> i32 {
-        self.state.lock().unwrap().loaded[&self.name].code
-    }
-
-    #[zbus(property)]
-    fn exec_main_status(&self) -> i32 {
-        self.state.lock().unwrap().loaded[&self.name].status
-    }
 }
