@@ -123,12 +123,15 @@ fn a_destroyed_disk_excuses_a_loss_only_if_the_agent_said_that_it_had_the_only_c
 
 #[test]
 fn a_destroyed_disk_excuses_the_last_instant_of_a_slave_that_is_still_off() {
-    let off = |(from, to)| {
-        broken(&format!(
-            "{LOST}{from} BEGIN power-loss vm2\n{to} END power-loss vm2\n5000 BEGIN emptied-store vm1 broker-a"
-        ))
+    let excuses = |(host, from, to, store)| {
+        let off = format!("{from} BEGIN power-loss {host}\n{to} END power-loss {host}");
+        let slave = "1000 MEMBER vm2 10.0.0.2 broker-a 1";
+        !broken(&format!("{LOST}{slave}\n{off}\n5000 BEGIN emptied-store vm1 broker-{store}")).contains(&NothingLost)
     };
-    assert_eq!([(2300, 9000), (3000, 9000), (2300, 4000)].map(off), [vec![], vec![NothingLost], vec![NothingLost]]);
+    assert!(excuses(("vm2", 2300, 9000, "a")));
+    let others =
+        [("vm2", 3000, 9000, "a"), ("vm2", 2300, 4000, "a"), ("vm3", 2300, 9000, "a"), ("vm2", 2300, 9000, "b")];
+    assert_eq!(others.map(excuses), [false; 4]);
 }
 
 #[test]

@@ -148,8 +148,12 @@ fn is_excluded<'h>(history: &History<'h>, send: &Send<'h>, promise: Promise) -> 
     let is_its_host =
         |it: &&Span| it.action == Action::Blackout || history.host_of(send).is_none_or(|of| of == it.host);
     let within = |time| move |it: &&Span| it.action.loses_page_cache() && moment(it) <= send.at + time;
-    let destruction =
-        later.clone().filter(is_its_host).find(|it| it.action.destroys() && it.action != Action::FlippedBit);
+    let is_its_store = |it: &&Span| {
+        let target = it.words.split(' ').nth(2).filter(|word| word.starts_with("broker-"));
+        target.zip(send.group.filter(|_| send.ip.is_some())).is_none_or(|(target, group)| target.starts_with(group))
+    };
+    let mut faults = later.clone().filter(is_its_host).filter(is_its_store);
+    let destruction = faults.find(|it| it.action.destroys() && it.action != Action::FlippedBit);
     let lost_its_disk = destruction.is_some();
     match promise {
         Promise::Nothing => true,
@@ -167,8 +171,11 @@ fn is_excluded<'h>(history: &History<'h>, send: &Send<'h>, promise: Promise) -> 
                 None => history.names(&ALONE, send, |at| at + PROBE >= send.at && at <= send.at + CHECKED),
             };
             // The slave's copy was only in its page cache, and the master's went before that host returned.
-            let lost_both =
-                destruction.is_some_and(|disk| at_once.iter().any(|it| it.host != disk.host && disk.from <= it.to));
+            let has_member =
+                |host| history.samples.keys().any(|it| it.0 == host && (send.ip.is_none() || Some(it.1) == send.group));
+            let lost_both = destruction.is_some_and(|disk| {
+                at_once.iter().any(|it| it.host != disk.host && has_member(it.host) && disk.from <= it.to)
+            });
             is_blackout || lost_both || (lost_its_disk && was_alone)
         }
     }
