@@ -174,12 +174,23 @@ fn order_holds_for_first_deliveries_of_one_queue() {
 }
 
 #[test]
-fn two_hosts_may_acknowledge_only_on_different_timelines() {
-    let on = |timeline: u8| {
+fn only_a_new_master_may_break_the_order_of_a_young_group() {
+    let is_broken = |(fault, host)| {
+        let sent = |n| format!("4000{n} OK c-ordered-{n} broker-a 1 0 10.0.0.{host} 900\n");
+        let got = |at, n| format!("{at} SORTED c-ordered-{n} broker-a 0\n");
+        let lines = [sent(1), sent(2), got(2000, 0), got(41000, 2), got(42000, 1)].concat();
+        broken(&format!("{lines}{fault} BEGIN partition vm1")).contains(&OrderHolds)
+    };
+    assert_eq!([(5000, 2), (5000, 1), (30000, 2)].map(is_broken), [false, true, true]);
+}
+
+#[test]
+fn two_hosts_may_acknowledge_only_on_different_timelines_or_by_election() {
+    let on = |timeline: &str| {
         let said = format!("MEMBER vm2 10.0.0.2 broker-a {timeline}");
         broken(&format!("1000 {said}\n2200 OK c-sync-1 broker-a 1 0 10.0.0.2 200\n3000 {said}"))
     };
-    assert_eq!((on(1), on(2)), (vec![OneMaster], vec![]));
+    assert_eq!(["1", "2", "1 member-not-in-sync"].map(on), [vec![OneMaster], vec![], vec![]]);
 }
 
 #[test]

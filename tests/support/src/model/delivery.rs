@@ -19,6 +19,8 @@ const CACHED: Millis = 60_000;
 const CHECKED: Millis = 120_000;
 /// The agent fences a broker within this time after its disk fails.
 const FENCED: Millis = 8000;
+/// A slave copies the offsets of a new consumer group within this time.
+const YOUNG: Millis = 20_000;
 /// The findings with which an agent says that a master's messages have one copy.
 const ALONE: [&str; 2] = ["sync-lowered", "acknowledged-alone"];
 /// Those with which it names a file of messages that it does not deliver by itself.
@@ -199,9 +201,19 @@ fn invention(history: &History) -> Option<Finding> {
     Some(Finding { rule: Rule::NothingInvented, at, what: format!("{body:?} was not sent, or was rolled back") })
 }
 
+/// Returns whether a new master took the message before it could know the orderly consumer's group.
+fn is_of_young_group(history: &History, send: &Send) -> bool {
+    let first_read = history.sorted.values().filter_map(|got| Some(got.first()?.0)).min().unwrap_or_default();
+    let first_master = || history.sends.iter().filter(|it| it.group == send.group).find_map(|it| it.ip);
+    history.episode_at(send.at) == 0
+        && history.spans().any(|it| it.action.is_fault() && it.from < first_read + YOUNG)
+        && send.ip != first_master()
+}
+
 /// Finds an acknowledged message that the orderly consumer first got after a later one of its queue.
 fn disorder(history: &History) -> Option<Finding> {
-    let acknowledged = history.sends.iter().filter(|it| it.group.is_some() && it.is("ordered"));
+    let acknowledged =
+        history.sends.iter().filter(|it| it.group.is_some() && it.is("ordered") && !is_of_young_group(history, it));
     let acknowledged: HashSet<&str> = acknowledged.map(|it| it.body).collect();
     history.sorted.iter().find_map(|(queue, got)| {
         let mut seen = HashSet::new();
@@ -212,16 +224,24 @@ fn disorder(history: &History) -> Option<Finding> {
     })
 }
 
-/// Finds a timeline on which two hosts acknowledged.
+/// Finds a timeline on which two hosts acknowledged. An election begins no timeline, so a converted group is left out.
 fn two_masters(history: &History) -> Option<Finding> {
     let mut masters = HashMap::new();
+    // Only a group with controllers has this finding, and a conversion starts its members one after the other.
+    let samples = history.samples.iter().flat_map(|((_, group), samples)| samples.iter().map(move |it| (*group, it)));
+    let elected: HashSet<_> =
+        samples.filter(|it| it.1.ids.contains(&"member-not-in-sync")).map(|(group, it)| (group, it.timeline)).collect();
     history.sends.iter().find_map(|send| {
         let [before, after] = history.samples_around(send, 0) else { return None };
         let (group, timeline) = (send.group?, before.timeline.filter(|it| after.timeline == Some(*it))?);
         let host = history.host_of(send)?;
         let first = *masters.entry((group, timeline)).or_insert(host);
         let what = || format!("{first} and {host} acknowledged on timeline {timeline} of {group}");
-        (first != host).then(|| Finding { rule: Rule::OneMaster, at: send.at, what: what() })
+        (first != host && !elected.contains(&(group, Some(timeline)))).then(|| Finding {
+            rule: Rule::OneMaster,
+            at: send.at,
+            what: what(),
+        })
     })
 }
 
