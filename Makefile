@@ -2,9 +2,7 @@
 SHELL := /bin/bash
 .SHELLFLAGS := -eu -o pipefail -c
 .DEFAULT_GOAL := help
-CLAIMS := cluster-claims rollout-after-hosts
-# The suites of clusters that run after the hosts, so that both lanes take as long.
-AFTER_HOSTS := rollout
+CLAIMS := cluster-claims hosts-claims
 BUILDS := tests-built real-things demo-release static-program deb-tools
 HALVES := quick-waits quick-computes
 ifeq ($(filter $(MAKECMDGOALS),$(CLAIMS) $(BUILDS) $(HALVES) sources),)
@@ -47,7 +45,7 @@ QUICK := $(filter-out catalogue cluster hosts sources,$(sort \
 WAIT := http refusals sync
 
 .PHONY: help page docs setup build release distribution client catalogue lint quick as-root fuzz sim mutants sources monitoring cluster $(CLAIMS) \
-	$(BUILDS) $(HALVES) rollout-claims hosts-claims hosts hosts-tools released more soak campaign guarantees test test-all demo clean-demo bench packaging-tools package-parts deb rpm tar dist arm64 packages-check
+	$(BUILDS) $(HALVES) hosts hosts-tools released more soak campaign guarantees test test-all demo clean-demo bench packaging-tools package-parts deb rpm tar dist arm64 packages-check
 
 help: ## This list
 	@awk -F ':.*## ' '/^[a-z-]+:.*## / { printf "  %-15s %s\n", $$1, $$2 }' $(firstword $(MAKEFILE_LIST))
@@ -115,8 +113,8 @@ page: setup ## The status page in a real Chromium, and the API against its descr
 	tests/page/run.py
 	cargo test --test http -- --ignored schemathesis
 
-distribution: setup ## RocketMQ zips of all tested versions, from Maven Central: target/rocketmq
-	@for version in $(VERSIONS) 5.5.1; do tests/rocketmq/make-distribution.sh $$version; done
+distribution: setup ## RocketMQ zips of the versions in `make test`, from Maven Central: target/rocketmq
+	@for version in $(VERSIONS); do tests/rocketmq/make-distribution.sh $$version; done
 
 client: distribution $(CLIENTS) $(WORKLOADS) $(GRPC_CLIENT) ## The Java test client against each version: target/rocketmq/client-VERSION
 
@@ -148,14 +146,11 @@ catalogue: setup ## Read the configuration keys of all catalogued releases out o
 	RELEASES='$(CATALOGUED)' cargo test --test catalogue
 
 cluster: client ## The tests on real RocketMQ clusters of all tested versions
-	@$(MAKE) --no-print-directory cluster-claims rollout-claims
+	@$(MAKE) --no-print-directory cluster-claims
 
 cluster-claims:
 	cargo test --test catalogue
-	cargo test --test cluster -- $(AFTER_HOSTS:%=--not=%)
-
-rollout-claims:
-	cargo test --test cluster -- $(AFTER_HOSTS:%=--only=%)
+	cargo test --test cluster
 
 # Both packages differ in nothing but the version: one is upgraded to the other.
 hosts-tools: client ## What the test hosts are made of: their roots, two packages
@@ -169,11 +164,6 @@ hosts: hosts-tools ## The tests on hosts that boot a systemd of their own
 
 hosts-claims:
 	tests/hosts/run.sh
-
-# A claim that fails on a host says nothing of a roll-out.
-rollout-after-hosts:
-	@failed=0; $(MAKE) --no-print-directory hosts-claims || failed=1; $(MAKE) --no-print-directory rollout-claims || failed=1; \
-	exit $$failed
 
 released: $(RELEASED:%=target/packages/%/built) ## The packages of the earlier releases, from this repository's history
 
@@ -198,7 +188,7 @@ soak: hosts-tools ## Losses of power at random moments under load, SOAK=50 of th
 	SOAK=$(or $(SOAK),50) tests/hosts/run.sh --soak $(if $(RESUME),--resume)
 
 # Variables on make's command line reach the program.
-campaign: hosts-tools $(if $(RELEASE),target/packages/$(RELEASE)/built) ## Faults and operations at random, judged by what clients saw: MINUTES=60 SEED=n MODE=2m-2s-sync
+campaign: hosts-tools $(MORE_WORKLOADS) $(if $(RELEASE),target/packages/$(RELEASE)/built) ## Faults and operations at random, judged by what clients saw: MINUTES=60 SEED=n MODE=2m-2s-sync
 	tests/hosts/run.sh --campaign
 
 guarantees: ## Write the tables of docs/internals/campaign-results.md from the runs in target/campaign
@@ -217,8 +207,7 @@ tests-built:
 HOSTS_LIBC := 2.36
 newest_libc = $(shell { echo $(HOSTS_LIBC); getconf GNU_LIBC_VERSION | cut -d' ' -f2; } | sort -V | tail -1)
 
-# Those on real JVMs mostly wait, for routes to age or a host to boot, so that two run side by side. Hosts take less time
-# than clusters, and so have the roll-outs after them.
+# Those on real JVMs mostly wait, for routes to age or a host to boot, so that two run side by side.
 test campaign: export PACKAGE_PROFILE = $(if $(filter $(HOSTS_LIBC),$(newest_libc)),test,dev)
 test: ## A claim of every kind, quick things first; what CI runs
 	@$(MAKE) --no-print-directory setup

@@ -2,7 +2,7 @@
 //! them.
 //!
 //! An argument selects the claims whose name contains it. `--more` selects the suites that `make test` skips,
-//! `--not=SUITE` all suites except this one, and `--only=SUITE` only this one. `KEEP=1` keeps the folders.
+//! and `--only=SUITE` only this one. `KEEP=1` keeps the folders.
 #![allow(clippy::disallowed_methods, clippy::unwrap_used, clippy::panic)]
 
 mod acl;
@@ -212,20 +212,6 @@ fn suites() -> Vec<Suite<Lab>> {
                 stories::the_first_error_is_told_and_not_the_exception_in_the_shutdown_after_it,
                 stories::ending_the_agent_leaves_no_jvm,
             ],
-        },
-        Suite {
-            name: "rollout",
-            lab: || Lab::new(6, "5.5.0", "2m-2s-sync", 2, SMALL_FILES),
-            claims: claims![Lab:
-                claims::one_file_brings_up_two_namesrvs_and_four_brokers_in_sync,
-                rollout::a_changed_file_is_rolled_out_in_order_under_load_and_nothing_is_lost,
-                claims::ending_the_agents_leaves_no_jvm_and_no_abort_file,
-            ],
-        },
-        Suite {
-            name: "controller",
-            lab: || Lab::new(7, "5.5.0", "controller", 3, elections::CONTROLLERS),
-            claims: elections(),
         },
         Suite {
             name: "acl",

@@ -62,7 +62,7 @@ pub fn binary() -> PathBuf {
 /// Returns the path of a file that `make distribution client` created.
 pub fn made(name: &str) -> PathBuf {
     let path = root().join("target/rocketmq").join(name);
-    assert!(path.exists(), "{} is missing: run `make distribution client`", path.display());
+    assert!(path.exists(), "{} is missing: run `make client`, or `make more` for the longer lane", path.display());
     path
 }
 

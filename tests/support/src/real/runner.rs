@@ -4,7 +4,7 @@
 //! An argument selects a suite by its name, or else the claims whose names contain it. The first and last claims of their
 //! suite run too, because they start and stop the cluster. An argument that selects nothing is an error. `--list`
 //! prints all claims. `--resume` skips suites that have passed completely on this commit. The results are in
-//! `target/claims`, as a table and as JUnit. `--only=SUITE` and `--not=SUITE` split the suites between two runs.
+//! `target/claims`, as a table and as JUnit. `--only=SUITE` selects whole suites.
 
 use super::report::Report;
 use std::{
@@ -53,7 +53,6 @@ pub fn run<L: Cluster>(program: &str, mut suites: Vec<Suite<L>>) -> ExitCode {
     let filters: Vec<String> = std::env::args().skip(1).filter(|argument| !argument.starts_with('-')).collect();
     let is_given = |option: &str| std::env::args().any(|argument| argument == option);
     let has_only = std::env::args().any(|argument| argument.starts_with("--only="));
-    suites.retain(|it| !is_given(&format!("--not={}", it.name)));
     suites.retain(|it| !has_only || is_given(&format!("--only={}", it.name)));
     if suites.is_empty() {
         eprintln!("no suite is selected; --list names all");
