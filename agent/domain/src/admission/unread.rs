@@ -4,7 +4,7 @@
 //! the master has.
 
 use super::offsets::Offsets;
-use crate::health::consumers::unread;
+use crate::{health::consumers::unread, rocketmq::topics::PROXY_HEARTBEATS};
 use std::{
     collections::{BTreeMap, BTreeSet},
     ops::Range,
@@ -23,10 +23,10 @@ pub struct Backlog {
 }
 
 /// Returns each backlog that is not empty. A group that reads a topic needs all its queues, also those in which it has
-/// no offset.
+/// no offset. Nobody needs the old heartbeats of proxies.
 pub fn backlogs(spans: &Spans, offsets: &Offsets) -> Vec<Backlog> {
     let mut sums = BTreeMap::<_, u64>::new();
-    for ((topic, queue), span) in spans {
+    for ((topic, queue), span) in spans.iter().filter(|((topic, _), _)| topic != PROXY_HEARTBEATS) {
         let prefix = format!("{topic}@");
         let readers = offsets.range(prefix.clone()..);
         let mut readers: Vec<_> =
@@ -98,6 +98,12 @@ mod tests {
     fn a_topic_that_nobody_has_read_has_no_group() {
         let found = backlogs(&spans(&[(2, 5)]), &Offsets::new());
         assert_eq!(found, [Backlog { topic: "T".to_owned(), group: None, messages: 3 }]);
+    }
+
+    #[test]
+    fn the_heartbeats_of_proxies_are_no_backlog() {
+        let offsets = [(format!("{PROXY_HEARTBEATS}@G"), BTreeMap::new())].into();
+        assert_eq!(backlogs(&[((PROXY_HEARTBEATS.to_owned(), 0), 0..3)].into(), &offsets), []);
     }
 
     #[test]

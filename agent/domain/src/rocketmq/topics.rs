@@ -113,11 +113,14 @@ impl fmt::Display for DrillTopic {
     }
 }
 
+/// The topic in which proxies tell each other of their clients. Each heartbeat of a client replaces the one before.
+pub const PROXY_HEARTBEATS: &str = "DefaultHeartBeatSyncerTopic";
+
 /// Topics that brokers, proxies and clients create themselves (`TopicConfigManager`, `TopicValidator`, `MixAll` of
 /// 4.7.0-5.5.0).
 const MADE_BY_ROCKETMQ: [&str; 7] = [
     "BenchmarkTest",
-    "DefaultHeartBeatSyncerTopic",
+    PROXY_HEARTBEATS,
     "OFFSET_MOVED_EVENT",
     "SCHEDULE_TOPIC_XXXX",
     "SELF_TEST_TOPIC",
