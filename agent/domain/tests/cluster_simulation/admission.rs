@@ -39,6 +39,8 @@ pub fn departure(forks: &[u64], (master, running): (&Store, bool), slave: &Store
     let differs = |fork: &&u64| match branch::tail(**fork, &extent, slave.end()) {
         Tail::Harmless => false,
         Tail::OtherBranch => true,
+        // A deleted file gives no bytes, and those equal nothing.
+        Tail::Compare(range) if Some(range.start) < slave.min() => true,
         Tail::Compare(range) => (common(master, slave) as u64) < range.end / MESSAGE,
     };
     forks.iter().find(differs).map(|fork| common(master, slave).min((fork / MESSAGE) as usize))

@@ -175,10 +175,11 @@ fn retention_loses_no_younger_message_and_leaves_no_dead_end() {
     check((retention::cluster, schedule::play), 4, &["store set aside", "switchover done", "power loss"]);
 }
 
-/// The first has a trial that later commits carry on, and the second an heir that retention has left behind.
+/// The first has a trial that later commits carry on, and the second an heir that retention has left behind. In the
+/// third, a slave has deleted the fork.
 #[test]
 fn rare_sequences_under_retention_break_no_rule() {
-    assert_eq!(play((retention::cluster, schedule::play), [1182, 1436].into_iter()).1, Vec::<u64>::new());
+    assert_eq!(play((retention::cluster, schedule::play), [1182, 1436, 17135].into_iter()).1, Vec::<u64>::new());
 }
 
 #[test]

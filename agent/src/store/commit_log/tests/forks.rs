@@ -61,3 +61,16 @@ fn a_tail_is_split_at_the_time_of_a_promotion() {
     assert_eq!(tail.queues, [(("Top".to_owned(), 0), 3)].into());
     assert_eq!(wait(slave.queues_at(400)).unwrap(), tail.queues);
 }
+
+#[test]
+fn a_slave_that_has_deleted_the_fork_sets_the_rest_of_its_branch_aside() {
+    let dir = tempfile::tempdir().unwrap();
+    let [master, slave] = [1, 2].map(|fill| store(&dir.path().join(fill.to_string()), &log(&[2000; 3], fill)));
+    fs::remove_file(dir.path().join(format!("2/{:020}", 0))).unwrap();
+    let whole = extent(&log(&[2000; 3], 1));
+    for (local, remote) in [(&master, &slave), (&slave, &master)] {
+        assert_eq!(wait(departure(local, remote, &[2000], &whole, whole.end)).unwrap(), Some(2000));
+    }
+    let tail = wait(lost_branch(&slave, &master, 2000..whole.end, None)).unwrap();
+    assert_eq!(tail.late.ranges.first(), Some(&(FILE..whole.end)));
+}
