@@ -45,7 +45,7 @@ agent=(qemu-aarch64-static "$program" --config "$dir/agent.toml")
 [[ $("${agent[@]}" render) == *brokerName=broker-a* ]] || fail "render shows no broker"
 "${agent[@]}" run >"$dir/agent.log" 2>&1 &
 pid=$!
-until "${agent[@]}" status >/dev/null 2>&1; do
+until "${agent[@]}" status --exit-code >/dev/null 2>&1; do
     kill -0 $pid || fail "the agent has ended"
     ((SECONDS < 900)) || fail "the cluster is not ready after 900 s"
     sleep 5
