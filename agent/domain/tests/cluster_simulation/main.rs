@@ -35,8 +35,8 @@ const LONG_RUN: u64 = 5_000;
 
 /// Seeds with sequences that the first ones lack. After a change of the schedules, `make mutants` shows which are lost.
 const RARE: &[u64] = &[
-    278, 771, 981, 1067, 1218, 1751, 3060, 4679, 9510, 10916, 10931, 11220, 16698, 19302, 20136, 23663, 25230, 29399,
-    29723, 36765, 37436, 40773,
+    278, 771, 981, 1067, 1218, 1751, 3060, 4679, 9510, 10916, 10931, 11220, 16698, 19302, 20136, 21150, 23663, 25230,
+    29399, 29723, 36765, 37436, 40773,
 ];
 
 /// What must have happened over the seeds. A run without it proves nothing.

@@ -27,7 +27,7 @@ impl Attempt<'_> {
             return self.lacks(self.other_master(peer, Some(no_secret())));
         }
         let other = match self.log_on(&peer.host)? {
-            Ok(other) => other,
+            Ok(other) => self.unless_superseded(peer, other)?,
             // Silence is an answer only if the host is lost, and its broker is silent too.
             Err(_) if is_promoted && timeline.lost.is_some() => {
                 let view = ask!(self, Question::Broker(peer.host.clone()), Broker)?;
