@@ -120,7 +120,7 @@ impl Attempt<'_> {
         let order = RewindOrder { fork: own.end, asks_slaves: false };
         let (order, unheard) = match standing {
             Standing::Candidate { may_be_short } => (may_be_short.then_some(order), BTreeSet::new()),
-            _ => self.of_master(order, &all, &own, &notes),
+            _ => self.of_master(&all, &own, &notes),
         };
         Ok(Grant { consumers: order.map_or(Consumers::Stay, Consumers::GoBack), unheard, end: Some(own.end), ..grant })
     }
@@ -136,7 +136,6 @@ impl Attempt<'_> {
     /// Returns the rewind of a placed master, and the hosts for which it begins a branch.
     fn of_master(
         &self,
-        order: RewindOrder,
         all: &BTreeMap<HostName, Grounds>,
         own: &Extent,
         notes: &Notes,
@@ -155,7 +154,7 @@ impl Attempt<'_> {
             Grounds::Repaired { from, .. } => notes.branches.forks(host).into_iter().find(|fork| fork >= from),
             _ => None,
         });
-        let fork = lost_forks.fold(order.fork, u64::min);
-        (goes_back.then_some(RewindOrder { fork, asks_slaves, ..order }), unheard)
+        let fork = lost_forks.fold(own.end, u64::min);
+        (goes_back.then_some(RewindOrder { fork, asks_slaves }), unheard)
     }
 }
