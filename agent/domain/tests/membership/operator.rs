@@ -1,19 +1,18 @@
 //! What operators do to a cluster, and what happens to its hosts. An operator declares a host lost only if it is off.
 
-use crate::world::{Broken, World, file, name};
+use crate::world::{Broken, World, file, name, read};
 use rocketmq_agent_domain::{
     operations::membership::{Operation, promotions},
     placement::{
         lineage::{keeps_a_copy, keeps_masters, keeps_who_hands_over},
         place,
     },
-    topology::read,
     vocabulary::{BrokerName, HostName},
 };
 
 pub fn step(world: &mut World, random: &mut fastrand::Rng) {
     let hosts: Vec<HostName> =
-        read(world.newest.document().text()).unwrap().hosts.into_iter().map(|it| it.name).collect();
+        read(world.newest.document().text()).unwrap().hosts.iter().map(|it| it.name.clone()).collect();
     let host = random.choice(&hosts).unwrap().clone();
     match random.u8(0..12) {
         0..=2 => {
@@ -51,7 +50,7 @@ pub fn step(world: &mut World, random: &mut fastrand::Rng) {
 /// Applies an edited file; returns whether it was committed.
 fn edit(world: &mut World, hosts: &[HostName], groups: Option<usize>) -> bool {
     let text = file(hosts, world.slaves, groups);
-    let Ok(topology) = read(&text) else { return false };
+    let Some(topology) = read(&text) else { return false };
     let Ok(placement) = place(&topology, Some(world.placement())) else { return false };
     let moves = keeps_masters(world.placement(), &topology, &placement).is_err();
     let has_all = |group: &BrokerName, host: &HostName| world.serves(group, host) || world.is_in_sync(group, host);

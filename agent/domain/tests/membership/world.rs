@@ -8,10 +8,14 @@ use rocketmq_agent_domain::{
         Entry,
         document::{Change, Content, Document, config_hosts},
     },
-    topology::read,
+    topology::{self, Topology},
     vocabulary::{BrokerName, HostName, Timestamp},
 };
-use std::collections::{BTreeMap, BTreeSet};
+use std::{
+    cell::RefCell,
+    collections::{BTreeMap, BTreeSet, HashMap},
+    rc::Rc,
+};
 
 /// The most messages that a slave receives while its master stores one.
 const AT_ONCE: usize = 20;
@@ -58,7 +62,7 @@ pub struct World {
     pub slaves: usize,
     pub broken: Broken,
     /// The messages that a master and a slave had, by group. A group that leaves the file takes its messages with it.
-    acknowledged: BTreeMap<BrokerName, BTreeSet<u32>>,
+    acknowledged: BTreeMap<BrokerName, Vec<u32>>,
     next_message: u32,
     /// Rounds since all running hosts follow the newest document.
     quiet: usize,
@@ -66,6 +70,13 @@ pub struct World {
 
 pub fn name(number: usize) -> HostName {
     format!("vm{number}").parse().unwrap()
+}
+
+/// Reads a cluster file once, because most seeds pass through the same ones.
+pub fn read(text: &str) -> Option<Rc<Topology>> {
+    thread_local!(static FILES: RefCell<HashMap<String, Option<Rc<Topology>>>> = RefCell::default());
+    let parse = || topology::read(text).ok().map(Rc::new);
+    FILES.with_borrow_mut(|files| files.entry(text.to_owned()).or_insert_with(parse).clone())
 }
 
 pub fn file(hosts: &[HostName], slaves: usize, groups: Option<usize>) -> String {
@@ -313,7 +324,8 @@ impl World {
                     continue;
                 }
                 slave.was_in_sync = true;
-                self.acknowledged.entry(group.clone()).or_default().extend(&log);
+                let acknowledged = self.acknowledged.entry(group.clone()).or_default();
+                *acknowledged = [&log[..], &missing(&log, acknowledged)].concat();
             }
         }
     }
@@ -334,14 +346,22 @@ impl World {
             if hosts.len() > 1 {
                 return Err(format!("{group} has masters on {hosts:?}"));
             }
-            let log: BTreeSet<u32> = self.nodes[&hosts[0]].stores[&group].log.iter().copied().collect();
+            let log = &self.nodes[&hosts[0]].stores[&group].log;
             let Some(acknowledged) = self.acknowledged.get(&group) else { continue };
-            if let Some(lost) = acknowledged.difference(&log).next() {
+            if let Some(lost) = missing(log, acknowledged).first() {
                 return Err(format!("{group} on {} has not {lost}, which was acknowledged", hosts[0]));
             }
         }
         Ok(())
     }
+}
+
+/// Returns those of the messages that a log lacks.
+fn missing(log: &[u32], messages: &[u32]) -> Vec<u32> {
+    if log.starts_with(messages) {
+        return Vec::new();
+    }
+    messages.iter().copied().filter(|message| !log.contains(message)).collect()
 }
 
 /// A master fetches what only its slave has. Returns `false` if the two differ at the same position.
