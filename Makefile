@@ -5,7 +5,7 @@ SHELL := /bin/bash
 CLAIMS := cluster-claims hosts-claims
 BUILDS := tests-built real-things demo-release static-program deb-tools
 HALVES := quick-waits quick-computes
-ifeq ($(filter $(MAKECMDGOALS),$(CLAIMS) $(BUILDS) $(HALVES) sources),)
+ifeq ($(filter $(MAKECMDGOALS),$(CLAIMS) $(BUILDS) $(HALVES)),)
 .NOTPARALLEL:
 endif
 .DELETE_ON_ERROR:
@@ -66,9 +66,10 @@ lint: setup ## Formatting, and the linters of all languages; warnings are errors
 	tests/mutants/run.py --check
 	cargo clippy --workspace --all-targets -- -D warnings
 
+# BESIDE names more targets for the core that is free first.
 quick: setup ## The tests that start no RocketMQ
 	cargo test --no-run --workspace --lib --bins $(addprefix --test ,$(QUICK))
-	@$(MAKE) --no-print-directory --keep-going --jobs=2 $(HALVES)
+	@$(MAKE) --no-print-directory --keep-going --jobs=2 $(HALVES) $(BESIDE)
 	cargo test --workspace --doc
 
 # Agents that wait for each other leave both cores idle for minutes. What computes meanwhile must not keep them waiting.
@@ -213,10 +214,9 @@ test: ## A claim of every kind, quick things first; what CI runs
 	@$(MAKE) --no-print-directory setup
 	@$(MAKE) --no-print-directory lint
 	@$(MAKE) --no-print-directory --jobs=2 tests-built real-things
-	@$(MAKE) --no-print-directory quick
+	@$(MAKE) --no-print-directory quick BESIDE='sources hosts-tools monitoring'
 	@$(MAKE) --no-print-directory as-root
 	tests/more/run.py --check
-	@$(MAKE) --no-print-directory --jobs=2 sources monitoring hosts-tools
 	@$(MAKE) --no-print-directory --keep-going --jobs=2 $(CLAIMS)
 
 test-all: ## All claims: hours; RESUME=1 leaves out what passed on this commit (target/claims has the report)

@@ -34,7 +34,7 @@ unset RUSTFLAGS CARGO_ENCODED_RUSTFLAGS CARGO_BUILD_TARGET CARGO_TARGET_DIR
 undated=(env -u SOURCE_DATE_EPOCH)
 build=("${undated[@]}" cargo build)
 deb_options=()
-[[ $profile == release ]] || deb_options+=(--fast)
+[[ $profile == release ]] || deb_options+=(--fast --compress-type gz --compress-system)
 # The program is stripped already, and this machine's strip may not know the other processor.
 [[ $arch == x86_64 ]] || deb_options+=(--no-strip)
 [[ $profile != release ]] || build=(cargo auditable build)
