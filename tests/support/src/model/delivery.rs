@@ -201,19 +201,19 @@ fn invention(history: &History) -> Option<Finding> {
     Some(Finding { rule: Rule::NothingInvented, at, what: format!("{body:?} was not sent, or was rolled back") })
 }
 
-/// Returns whether a new master took the message before it could know the orderly consumer's group.
-fn is_of_young_group(history: &History, send: &Send) -> bool {
+/// Returns whether the first fault came before a slave could know the orderly consumer's group.
+fn has_young_group(history: &History) -> bool {
     let first_read = history.sorted.values().filter_map(|got| Some(got.first()?.0)).min().unwrap_or_default();
-    let first_master = || history.sends.iter().filter(|it| it.group == send.group).find_map(|it| it.ip);
-    history.episode_at(send.at) == 0
-        && history.spans().any(|it| it.action.is_fault() && it.from < first_read + YOUNG)
-        && send.ip != first_master()
+    history.spans().any(|it| it.action.is_fault() && it.from < first_read + YOUNG)
 }
 
-/// Finds an acknowledged message that the orderly consumer first got after a later one of its queue.
+/// Finds an acknowledged message that the orderly consumer first got after a later one of its queue. A young group has no
+/// promise for what a new master takes in the first episode.
 fn disorder(history: &History) -> Option<Finding> {
-    let acknowledged =
-        history.sends.iter().filter(|it| it.group.is_some() && it.is("ordered") && !is_of_young_group(history, it));
+    let is_young = has_young_group(history);
+    let first_master = |of: &Send| history.sends.iter().filter(|it| it.group == of.group).find_map(|it| it.ip);
+    let is_excused = |it: &Send| is_young && history.episode_at(it.at) == 0 && it.ip != first_master(it);
+    let acknowledged = history.sends.iter().filter(|it| it.group.is_some() && it.is("ordered") && !is_excused(it));
     let acknowledged: HashSet<&str> = acknowledged.map(|it| it.body).collect();
     history.sorted.iter().find_map(|(queue, got)| {
         let mut seen = HashSet::new();
