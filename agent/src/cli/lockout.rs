@@ -14,6 +14,7 @@ use rocketmq_agent_domain::{
     health::topics::is_group_of_users,
     plan::hazards::{self, Lock},
     register::document::Document,
+    rocketmq::topics::PROXY_HEARTBEATS,
     vocabulary::Line,
 };
 use std::{
@@ -78,7 +79,7 @@ pub(super) async fn warning(held: &Document, next: &Cluster, is_trial: bool) -> 
 /// Returns the groups and addresses of a broker's clients, as far as it and the proxies answer.
 async fn connected(broker: &Broker, proxies: &[Broker]) -> (Vec<(String, String)>, Result<(), RemotingError>) {
     // Proxies tell each other of their clients through this group.
-    let is_client = |group: &String| is_group_of_users(group) && group != "CID_DefaultHeartBeatSyncerTopic";
+    let is_client = |group: &String| is_group_of_users(group) && group.strip_prefix("CID_") != Some(PROXY_HEARTBEATS);
     let mut found = Vec::new();
     let asked = async {
         for group in broker.names(RequestCode::GetAllSubscriptionGroupConfig).await?.filter(is_client) {
