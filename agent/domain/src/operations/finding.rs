@@ -73,9 +73,9 @@ findings! {
         => "{found}（等待消费）", "启动它的消费者，或运行 `rocketmq-agent group remove {group} --leave-unread`";
     UNREAD_TAIL: "operation-waits",
         "{host} may have messages of {group} that its master lacks",
-        "run `rocketmq-agent group recommission {group}` and let that slave get in sync, or `rocketmq-agent group remove {group} --leave-unread`"
+        "run `rocketmq-agent group recommission {group}` and let that member send them, or `rocketmq-agent group remove {group} --leave-unread`"
         => "{host} 上可能有 {group} 的主节点所没有的消息",
-        "运行 `rocketmq-agent group recommission {group}` 并让那个从节点同步，或运行 `rocketmq-agent group remove {group} --leave-unread`";
+        "运行 `rocketmq-agent group recommission {group}` 并让那个成员发送它们，或运行 `rocketmq-agent group remove {group} --leave-unread`";
     QUESTION: "operation-waits",
         "the agent checks what the brokers have stored", ""
         => "agent 正在检查 broker 存储的内容", "";

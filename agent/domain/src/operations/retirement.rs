@@ -63,9 +63,9 @@ pub(super) fn step(
                 memory.since("read", false, facts.now);
                 return Err(not_ready(master, host).into());
             }
-            if let Some(slave) = placement.slaves(group).find(|it| tails::has(it, placement, facts.report)) {
+            if let Some(member) = placement.members(group).find(|it| tails::has(it, placement, facts.report)) {
                 memory.since("read", false, facts.now);
-                return Err(finding::UNREAD_TAIL.with(&[("group", group), ("host", &slave.host)]).into());
+                return Err(finding::UNREAD_TAIL.with(&[("group", group), ("host", &member.host)]).into());
             }
             let found = memory.recall(Question::Unread(group.clone()), facts.now)?;
             if !memory.lasts("read", found.is_none(), READ, facts.now) {

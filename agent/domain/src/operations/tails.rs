@@ -1,5 +1,5 @@
-//! Finds the slaves that may have acknowledged messages of a lost branch. Only their own agent sets those aside and sends
-//! them again, and only while the slave belongs to its group.
+//! Finds the members that may have acknowledged messages of a lost branch. Only their own agent sets those aside and sends
+//! them again, and only while the member belongs to its group.
 
 use crate::{
     admission::finding::OWN_TIMELINE,
@@ -19,15 +19,17 @@ pub fn on<'p>(
     placement.brokers_on(host).filter(|seat| has(seat, placement, report)).map(|seat| &seat.group)
 }
 
-/// Returns whether the broker in a seat is such a slave.
+/// Returns whether the broker in a seat is such a slave, or still sends its former branch again.
 pub fn has(BrokerSeat { group, host, .. }: &BrokerSeat, placement: &Placement, report: &ClusterReport) -> bool {
+    if report.instance(group.as_str(), host).is_some_and(|it| it.warnings.iter().any(|cause| RESENDING.is(cause))) {
+        return true;
+    }
     let Some(master) = placement.master(group).filter(|master| *master != host) else { return false };
     let [master, slave] = [master, host].map(|host| report.instance(group.as_str(), host));
     let promotion = placement.timelines.get(group).filter(|it| it.lost.as_ref() == Some(host) || it.overrules());
     let is_open = |it: &Cause| OWN_TIMELINE.is(it) && it.values.get("host").is_some_and(|it| it == host.as_str());
     promotion.is_some_and(|it| slave.and_then(|slave| slave.timeline) < Some(it.number))
         || master.is_some_and(|it| it.warnings.iter().any(is_open))
-        || slave.is_some_and(|it| it.warnings.iter().any(|cause| RESENDING.is(cause)))
         || has_open_branch(group, host, report)
 }
 
