@@ -185,6 +185,17 @@ pub struct Member<'m> {
     pub partner: &'m HostName,
 }
 
+/// Returns a `master-behind` whose cure is the promotion of the slave on `heir`, with these flags.
+pub(crate) fn with_promotion(behind: &Cause, group: &InstanceName, heir: &HostName, flags: &[&str]) -> Cause {
+    let to = [&[heir.as_str()], flags].concat().join(" ");
+    let cure = text!(
+        "keep them with `rocketmq-agent group promote {group} --to {to}`",
+        "用 `rocketmq-agent group promote {group} --to {to}` 保留它们"
+    );
+    let values = behind.values.iter().map(|(name, value)| (name.as_str(), value as &dyn Display));
+    finding::MASTER_BEHIND.with(&values.chain([("cure", &cure as _), ("heir", heir as _)]).collect::<Vec<_>>())
+}
+
 impl Member<'_> {
     /// Compares how far both logs reach. `own` is the extent found in this member's files.
     pub fn lengths(&self, own: &Extent, other: &Extent) -> Lengths {

@@ -2,18 +2,22 @@
 
 use super::Point;
 use crate::{
-    admission::finding::MASTER_EMPTY,
-    health::cluster::ClusterReport,
+    admission::{
+        finding::{MASTER_BEHIND, MASTER_EMPTY, WAITS_FOR_NEW_MASTER},
+        with_promotion,
+    },
+    health::{cluster::ClusterReport, report::InstanceReport},
     language::Text,
     operations::waiver::Waived,
     placement::timeline::FIRST,
-    vocabulary::{InstanceName, Line, Role},
+    vocabulary::{Cause, HostName, InstanceName, Line, Role},
 };
 
-/// Returns the step that promotes a group's best slave; `None` if none answers. `timeline` is the group's newest.
+/// Returns the step that promotes a group's best slave; `None` if none could serve. `timeline` is the group's newest.
 pub(super) fn step(report: &ClusterReport, group: &InstanceName, timeline: u64) -> Option<Text> {
     let members = report.hosts.iter().filter_map(|view| report.instance(group.as_str(), &view.host));
-    let slaves = members.filter(|it| it.role == Role::Slave && it.answers);
+    let awaits_heir = |it: &InstanceReport| it.reasons.iter().any(|cause| WAITS_FOR_NEW_MASTER.is(cause));
+    let slaves = members.filter(|it| it.role == Role::Slave && (it.answers || awaits_heir(it)));
     let heir = slaves.max_by_key(|it| (it.timeline, it.in_sync_at.is_some(), it.max_offset))?;
     let (whats, flags): (Vec<Text>, Vec<&str>) = Waived::default().obstacles(heir, timeline).into_iter().unzip();
     let (what, flags) = (Text::join(&whats, "; "), flags.join(" "));
@@ -40,16 +44,31 @@ fn majority(report: &ClusterReport) -> Option<Text> {
     ))
 }
 
-/// Completes the advice for an empty master, whose own host does not know what the slave may lack.
-pub(super) fn complete(report: &ClusterReport, point: &mut Point) {
-    let Some(group) = point.instance.as_ref().filter(|_| MASTER_EMPTY.is(&point.cause)) else { return };
-    let timelines = report.instances().filter(|(_, it)| it.instance == *group).filter_map(|(_, it)| it.timeline);
-    let Some(step) = step(report, group, timelines.max().unwrap_or(FIRST)) else { return };
+/// Returns the fix of a master that cannot fetch what it lacks, if the promotion of its slave needs flags.
+fn of_short_master(report: &ClusterReport, cause: &Cause, group: &InstanceName, timeline: u64) -> Option<Line> {
+    let heir: HostName = cause.values.get("heir")?.parse().ok()?;
+    let obstacles = Waived::default().obstacles(report.instance(group.as_str(), &heir)?, timeline);
+    let flags: Vec<&str> = obstacles.into_iter().map(|(_, flag)| flag).collect();
+    (!flags.is_empty()).then(|| with_promotion(cause, group, &heir, &flags).fix)
+}
+
+fn of_empty_master(report: &ClusterReport, group: &InstanceName, timeline: u64) -> Option<Line> {
+    let step = step(report, group, timeline)?;
     let step = majority(report).unwrap_or(step);
-    let fix = Line::from(text!(
-        "restore its store. If the store is lost, {step}",
-        "把它的存储放回去。如果存储已经丢失，{step}"
-    ));
+    Some(text!("restore its store. If the store is lost, {step}", "把它的存储放回去。如果存储已经丢失，{step}").into())
+}
+
+/// Completes the advice for a master that lacks messages. Its own host does not know what the slave may lack.
+pub(super) fn complete(report: &ClusterReport, point: &mut Point) {
+    let lacks = MASTER_EMPTY.is(&point.cause) || MASTER_BEHIND.is(&point.cause);
+    let Some(group) = point.instance.as_ref().filter(|_| lacks) else { return };
+    let timelines = report.instances().filter(|(_, it)| it.instance == *group).filter_map(|(_, it)| it.timeline);
+    let timeline = timelines.max().unwrap_or(FIRST);
+    let fix = match MASTER_EMPTY.is(&point.cause) {
+        true => of_empty_master(report, group, timeline),
+        false => of_short_master(report, &point.cause, group, timeline),
+    };
+    let Some(fix) = fix else { return };
     point.next.retain(|it| *it != point.cause.fix);
     point.next.insert(0, fix.clone());
     point.cause.fix = fix;

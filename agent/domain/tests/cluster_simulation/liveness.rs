@@ -27,7 +27,7 @@ const OUTAGE: Duration = Duration::from_secs(300);
 const STREAK: u32 = 12;
 
 fn is_beyond_repair(point: &Point) -> bool {
-    point.id == "master-behind" && point.cause.values.contains_key("cure")
+    point.id == "master-empty" || point.id == "master-behind" && point.cause.values.contains_key("cure")
 }
 
 /// Returns the command for a finding, and the host to type it on.
@@ -42,7 +42,7 @@ fn remedy(point: &Point) -> Option<(Option<HostName>, Command)> {
             None => ("rocketmq-agent confirm", Command::Confirm),
         },
         "group-leaves" => ("group recommission", Command::Recommission(group()?)),
-        id if id == "master-empty" || is_beyond_repair(point) => {
+        _ if is_beyond_repair(point) => {
             let accept_stale = point.next.iter().any(|advice| advice.contains("--accept-stale"));
             ("group promote", Command::Promote { group: group()?, accept_stale })
         }

@@ -36,8 +36,9 @@ const LONG_RUN: u64 = 5_000;
 /// Seeds with sequences that the first ones lack. After a change of the schedules, `make mutants` shows which are lost.
 const RARE: &[u64] = &[
     278, 771, 981, 1067, 1218, 1751, 3060, 4679, 9510, 10916, 10931, 11220, 16698, 19302, 20136, 21150, 23663, 25230,
-    29399, 29723, 36765, 37436, 40773,
+    25377, 25941, 29399, 29723, 36765, 37436, 40773, 57751,
 ];
+const RARE_UNDER_RETENTION: &[u64] = &[1182, 1436, 3546, 8841, 12558, 14802, 17135, 17817];
 
 /// What must have happened over the seeds. A run without it proves nothing.
 const EXPECTED: &[&str] = &[
@@ -175,11 +176,10 @@ fn retention_loses_no_younger_message_and_leaves_no_dead_end() {
     check((retention::cluster, schedule::play), 4, &["store set aside", "switchover done", "power loss"]);
 }
 
-/// The first has a trial that later commits carry on, and the second an heir that retention has left behind. In the
-/// third, a slave has deleted the fork.
 #[test]
 fn rare_sequences_under_retention_break_no_rule() {
-    assert_eq!(play((retention::cluster, schedule::play), [1182, 1436, 17135].into_iter()).1, Vec::<u64>::new());
+    let seeds = number("SEED").map_or(RARE_UNDER_RETENTION.to_vec(), |seed| vec![seed]);
+    assert_eq!(play((retention::cluster, schedule::play), seeds.into_iter()).1, Vec::<u64>::new());
 }
 
 #[test]

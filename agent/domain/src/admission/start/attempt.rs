@@ -99,9 +99,15 @@ impl<'a> Attempt<'a> {
         Ok(log)
     }
 
-    /// Asks the agent of another host about its member's log.
+    /// Asks the agent of another host about its member's log. Waits if that host has a promotion that this one has not
+    /// heard of, because its place was then granted on silence.
     pub fn log_on(&mut self, host: &HostName) -> Flow<Result<Extent, Failure>> {
-        heard(ask!(self, Question::Extent(host.clone()), Extent))
+        let answer = heard(ask!(self, Question::Extent(host.clone()), Extent))?;
+        if answer.as_ref().is_ok_and(|other| other.newest > self.facts.newest()) {
+            self.progress.is_seated = false;
+            return self.waits(finding::COMPARING.with(&[("host", host)]));
+        }
+        Ok(answer)
     }
 
     /// Returns the first difference in a range. It looks as far back as a member in the role `depth` may have lost pages.

@@ -6,7 +6,7 @@ use super::{
     partner::OVERLAP,
 };
 use crate::{
-    admission::{Grounds, Lengths, Pending, finding},
+    admission::{Grounds, Lengths, Pending, finding, with_promotion},
     language::Text,
     rocketmq::commit_log::{Extent, Filled, TailState},
     vocabulary::{Cause, Role, Size},
@@ -74,12 +74,9 @@ impl Attempt<'_> {
     fn beyond_repair(&self, peer: &Peer, bytes: u64, why: &Text) -> Cause {
         let (member, host) = (self.member(peer), &peer.host);
         // The other member of an heir has missed this timeline.
-        let (group, flag) = (member.instance, if self.facts.missed().is_some() { " --accept-stale" } else { "" });
-        let cure = text!(
-            "keep them with `rocketmq-agent group promote {group} --to {host}{flag}`",
-            "用 `rocketmq-agent group promote {group} --to {host}{flag}` 保留它们"
-        );
-        member.behind(&Size(bytes), why, (self.facts.role() == Role::Master).then_some(&cure))
+        let flags: &[&str] = if self.facts.missed().is_some() { &["--accept-stale"] } else { &[] };
+        let cause = member.behind(&Size(bytes), why, None);
+        if self.facts.role() == Role::Master { with_promotion(&cause, member.instance, host, flags) } else { cause }
     }
 
     /// The slave may go away during the copy, and the master must not start on its silence then.

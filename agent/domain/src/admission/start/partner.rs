@@ -57,7 +57,7 @@ impl Attempt<'_> {
             Ok(other) if peer.own_role == Role::Master && other.timeline < self.facts.timeline => {
                 return Ok(Grounds::Promoted);
             }
-            Ok(other) => self.unless_superseded(peer, other)?,
+            Ok(other) => other,
             Err(older @ Failure::Older) => {
                 return self.by_report(peer, &own, &older.why(), &text!("upgrade the agent there", "升级那边的 agent"));
             }
@@ -73,15 +73,6 @@ impl Attempt<'_> {
             let own = self.log()?;
             self.without_agent(peer, &own, &failure.why())
         })
-    }
-
-    /// Waits if the other host has a promotion that this one has not heard of. Its place was then granted on silence.
-    pub(super) fn unless_superseded(&mut self, peer: &Peer, other: Extent) -> Flow<Extent> {
-        if other.newest > self.facts.newest() {
-            self.progress.is_seated = false;
-            return self.waits(finding::COMPARING.with(&[("host", &peer.host)]));
-        }
-        Ok(other)
     }
 
     pub(super) fn compare(&mut self, peer: &Peer, own: &Extent, other: &Extent) -> Flow<Grounds> {

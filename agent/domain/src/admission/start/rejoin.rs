@@ -9,10 +9,10 @@ use super::{
     partner::no_secret,
 };
 use crate::{
-    admission::{Grounds, finding, rewind::Rewind},
+    admission::{Grounds, Lengths, finding, rewind::Rewind},
     language::Text,
     placement::timeline::Timeline,
-    rocketmq::commit_log::Extent,
+    rocketmq::commit_log::{Extent, TailState},
     vocabulary::{Cause, Role, Timestamp},
 };
 
@@ -27,7 +27,7 @@ impl Attempt<'_> {
             return self.lacks(self.other_master(peer, Some(no_secret())));
         }
         let other = match self.log_on(&peer.host)? {
-            Ok(other) => self.unless_superseded(peer, other)?,
+            Ok(other) => other,
             // Silence is an answer only if the host is lost, and its broker is silent too.
             Err(_) if is_promoted && timeline.lost.is_some() => {
                 let view = ask!(self, Question::Broker(peer.host.clone()), Broker)?;
@@ -65,8 +65,8 @@ impl Attempt<'_> {
 
     /// Lets a promoted slave continue where the old master stopped, with the rewind that this master owed.
     fn inherit(&mut self, peer: &Peer, timeline: &Timeline, own: &Extent, other: &Extent) -> Flow<Grounds> {
-        // The old master began a branch before this slave heard of it. Consumers have that branch's offsets.
-        if let Some(fork) = self.fork(&Peer { own_role: Role::Slave, ..peer.clone() }, &other.forks, other, own)? {
+        // Consumers have the offsets of the old master's branch.
+        if let Some(fork) = self.fork_of_heir(peer, own, other)? {
             self.perform(Note::Rewind(RewindOrder { fork, asks_slaves: false }))?;
             return Ok(Grounds::Promoted);
         }
@@ -79,11 +79,27 @@ impl Attempt<'_> {
                 self.perform(Repair::Queues { host: peer.host.clone(), end, is_resync: false })?;
                 self.perform(Repair::Deliveries(peer.host.clone()))?;
             }
-            if let Some(order) = Rewind::of_heir(other, end, now) {
+            // A master that has never started has not noted the rewind for its own promotion.
+            let has_started = other.timeline + 1 >= timeline.number;
+            let unnoted = (!has_started).then(|| Rewind::of_new_master(end, now));
+            if let Some(order) = Rewind::of_heir(other, end, now).or(unnoted) {
                 self.perform(Note::InheritedRewind(order))?;
             }
         }
         Ok(grounds)
+    }
+
+    /// Returns where the old master has another branch than its heir. It began one before the heir heard of it, or the
+    /// heir was its predecessor and has never rejoined.
+    fn fork_of_heir(&mut self, peer: &Peer, own: &Extent, other: &Extent) -> Flow<Option<u64>> {
+        if self.facts.timeline < other.timeline
+            && let Lengths::Compare(range) = self.member(peer).lengths(own, other)
+            && let Some(TailState::Diverged { at, .. }) = self.tails(peer, &range, Role::Master)?
+        {
+            // Without a common part, they may have parted in files that the old master has deleted.
+            return Ok(Some(if at > range.start { at } else { own.offsets().start }));
+        }
+        self.fork(&Peer { own_role: Role::Slave, ..peer.clone() }, &other.forks, other, own)
     }
 
     /// Returns the wait for the old master to stop, or for the new one to start.

@@ -60,7 +60,10 @@ impl Attempt<'_> {
             !branch.early.ranges.is_empty() && self.notes()?.ran_until.is_none_or(|end| Some(end) > promoted_at);
         if promoted_at.is_some() && overlaps && (was_readable || !branch.late.ranges.is_empty()) {
             // Both members served as master, so consumers may come over with offsets of this branch.
-            match self.perform(Note::RewindOfMaster(host.clone(), fork)) {
+            // If it differs from its first message on, the logs may have parted in files that it has deleted.
+            let has_fork = fork > self.log()?.offsets().start;
+            let from = if has_fork { fork } else { fork.min(other.offsets().start) };
+            match self.perform(Note::RewindOfMaster(host.clone(), from)) {
                 Ok(_) | Err(Halt::Failure(Failure::Older)) => {}
                 Err(halt) => return Err(halt),
             }
