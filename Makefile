@@ -31,7 +31,7 @@ MORE_WORKLOADS := $(DIST)/client-5.5.1/Workload.class
 MORE_CLIENTS := $(MORE_VERSIONS:%=$(DIST)/client-%/Client.class)
 
 # The released commits whose clusters must survive an upgrade.
-RELEASED := 8194ca7 de5c657e 42e761c6
+RELEASED := 8194ca7 de5c657e 42e761c6 eee5e6c2
 
 # The releases whose configuration keys are checked in: the first, the last and those most met of each line.
 CATALOGUED := 4.5.2 4.7.0 4.9.4 4.9.7 5.1.4 5.3.3 5.5.0 5.5.1

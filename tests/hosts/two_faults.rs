@@ -132,6 +132,11 @@ pub fn of_members() -> Vec<Suite<Lab>> {
             readme().of_release("42e761c6"),
             released::an_upgrade_under_load_restarts_no_broker_and_fails_no_send
         ),
+        suite!(
+            "from-eee5e6c2",
+            readme().of_release("eee5e6c2"),
+            released::an_upgrade_under_load_restarts_no_broker_and_fails_no_send
+        ),
     ]
 }
 

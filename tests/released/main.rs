@@ -10,7 +10,7 @@ mod state;
 use std::path::{Path, PathBuf};
 use test_support::{agent, world};
 
-const RELEASES: [&str; 3] = ["8194ca7", "de5c657e", "42e761c6"];
+const RELEASES: [&str; 4] = ["8194ca7", "de5c657e", "42e761c6", "eee5e6c2"];
 
 fn root() -> &'static Path {
     Path::new(env!("CARGO_MANIFEST_DIR"))

@@ -11,14 +11,19 @@ use rocketmq_agent::{
     sync::ledger::{GENERATIONS, Ledger},
 };
 use rocketmq_agent_domain::{
-    admission::{branch::Branches, rewind::Rewind},
+    admission::{
+        branch::Branches,
+        elected::Epoch,
+        rewind::{HeldRewind, Rewind},
+    },
     explain::notice::NotifiedState,
     health::report::Event,
     language::in_both,
     observed::StoreMark,
+    resend::Deliveries,
     rollout::Record,
     scrub,
-    vocabulary::Timestamp,
+    vocabulary::{Cause, Timestamp},
 };
 use serde::{Serialize, de::DeserializeOwned};
 use serde_json::Value;
@@ -96,11 +101,7 @@ fn open(settings: &Settings, path: &Path) -> String {
     let (stored, read) = match kind {
         "agent.toml" => (json(path.with_file_name("state")), json(state)),
         "entry" => return document(state, stem, &text),
-        "vote" => {
-            let (_, recovered) = Ledger::open(state, GENERATIONS).unwrap();
-            assert!(recovered.held.is_some() && recovered.lost.is_none());
-            (serde_json::from_str(text.split_once('\n').unwrap().1).unwrap(), json(recovered.vote))
-        }
+        "vote" => return vote(state, &text),
         "applied.json" => {
             let inventory = Inventory::of_applied(settings).unwrap().unwrap();
             assert_eq!(json(&inventory.cluster.placement), json(Applied::read(state).unwrap().unwrap().placement));
@@ -112,18 +113,14 @@ fn open(settings: &Settings, path: &Path) -> String {
         }
         "permit" => {
             let mut stored = whole();
-            stored
-                .as_object_mut()
-                .unwrap()
-                .retain(|key, _| !["boot", "commit_log", "file_size"].contains(&key.as_str()));
+            // These decide whether the permit holds, and are no part of it.
+            let conditions = ["boot", "commit_log", "file_size", "home", "is_voter"];
+            stored.as_object_mut().unwrap().retain(|key, _| !conditions.contains(&key.as_str()));
             (stored, json(Admission::embedded(settings).permit(&stem.parse().unwrap())))
         }
         "store-owner.json" => (whole(), reread::<StoreMark>(&text)),
-        "reached" => (whole(), reread::<u64>(&text)),
-        "branches" => (whole(), reread::<Branches>(&text)),
-        "rewind" => (whole(), reread::<Rewind>(&text)),
-        "scrub" => (whole(), reread::<scrub::Record>(&text)),
-        "drained" => (json(&text), json("")),
+        "drained" | "lock" => (json(&text), json("")),
+        _ if folder == "notes" || kind == "reached" => (whole(), note(kind, &text)),
         "rollout.json" => (whole(), reread::<Record>(&text)),
         "notified.json" => (whole(), reread::<BTreeMap<String, NotifiedState>>(&text)),
         "audit.log" => (lines(), json(Audit::new(state).lines().unwrap())),
@@ -138,6 +135,31 @@ fn open(settings: &Settings, path: &Path) -> String {
     };
     is_within(&stored, &read, path.to_str().unwrap());
     kind.to_owned()
+}
+
+fn note(kind: &str, text: &str) -> Value {
+    match kind {
+        "branches" => reread::<Branches>(text),
+        "epoch" => reread::<Epoch>(text),
+        "online-keys" => reread::<(process::Identity, BTreeMap<String, String>)>(text),
+        "queues" => reread::<(u32, Vec<Cause>)>(text),
+        "reached" => reread::<u64>(text),
+        "rewind" => reread::<Rewind>(text),
+        "rewind-held" => reread::<HeldRewind>(text),
+        "scrub" => reread::<scrub::Record>(text),
+        "shut-down" => reread::<()>(text),
+        "timers-delivered" => reread::<Deliveries>(text),
+        "timers-owed" => reread::<(u32, Cause)>(text),
+        _ => panic!("no test opens the note {kind}"),
+    }
+}
+
+fn vote(state: &Path, text: &str) -> String {
+    let (_, recovered) = Ledger::open(state, GENERATIONS).unwrap();
+    assert!(recovered.held.is_some() && recovered.lost.is_none());
+    let stored = serde_json::from_str(text.split_once('\n').unwrap().1).unwrap();
+    is_within(&stored, &json(recovered.vote), &format!("the vote in {}", state.display()));
+    "vote".to_owned()
 }
 
 /// A document keeps its bytes and its hash, follows its parent, and is valid.
@@ -177,11 +199,12 @@ fn every_file_that_a_release_stored_opens_whole() {
         let of_all = ["applied.json", "audit.log", "entry", "rollout.json", "run", "store-owner.json", "vote"];
         let later =
             ["events.log", "notified.json", "permit", "trends.json"].into_iter().filter(|_| release != "8194ca7");
-        let notes = ["branches", "reached", "rewind", "scrub"].into_iter().filter(|_| release == "42e761c6");
+        let notes = ["branches", "reached", "rewind", "scrub"].into_iter().filter(|_| RELEASES[2..].contains(&release));
         of_all
             .into_iter()
             .chain(later)
             .chain(notes)
+            .chain((release == "eee5e6c2").then_some("online-keys"))
             .for_each(|kind| assert!(kinds.contains(kind), "{release} has no {kind}"));
     }
 }

@@ -51,6 +51,11 @@ pub fn of_timers() -> Vec<Suite<Lab>> {
             with_short_window(readme("5.5.0").of_release("42e761c6")),
             due::long_timers_of_an_earlier_agent_wait_for_their_topic_through_a_change_of_master
         ),
+        suite!(
+            "due-eee5e6c2",
+            with_short_window(readme("5.5.0").of_release("eee5e6c2")),
+            due::long_timers_of_an_earlier_agent_wait_for_their_topic_through_a_change_of_master
+        ),
         Suite {
             name: "due-elected",
             lab: || with_short_window(aged(Lab::with_defaults("5.5.0", "controller", &["vm1", "vm2", "vm3"]))),
@@ -127,7 +132,8 @@ pub fn of_copies() -> Vec<Suite<Lab>> {
         suite!(
             "old-queue",
             readme("5.5.0"),
-            queues::a_consumer_that_read_the_slaves_old_queue_skips_nothing_on_the_master
+            queues::a_consumer_that_read_the_slaves_old_queue_skips_nothing_on_the_master,
+            queues::a_deleted_topic_leaves_the_slave_without_a_restart,
         ),
         suite!(
             "oddities",
