@@ -45,7 +45,7 @@ QUICK := $(filter-out catalogue cluster hosts sources,$(sort \
 WAIT := http refusals sync
 
 .PHONY: help page docs setup build release distribution client catalogue lint quick as-root fuzz sim mutants sources monitoring cluster $(CLAIMS) \
-	$(BUILDS) $(HALVES) hosts hosts-tools released more soak campaign guarantees test test-all demo clean-demo bench packaging-tools package-parts deb rpm tar dist arm64 packages-check
+	$(BUILDS) $(HALVES) hosts hosts-tools released java8 old-hosts more soak campaign guarantees test test-all demo clean-demo bench packaging-tools package-parts deb rpm tar dist arm64 packages-check
 
 help: ## This list
 	@awk -F ':.*## ' '/^[a-z-]+:.*## / { printf "  %-15s %s\n", $$1, $$2 }' $(firstword $(MAKEFILE_LIST))
@@ -75,6 +75,7 @@ quick: setup ## The tests that start no RocketMQ
 # Agents that wait for each other leave both cores idle for minutes. What computes meanwhile must not keep them waiting.
 quick-waits:
 	cargo test --no-fail-fast $(addprefix --test ,$(WAIT))
+	python3 -m unittest discover --start-directory tests/more
 
 quick-computes:
 	nice cargo test --no-fail-fast --workspace --lib --bins $(addprefix --test ,$(filter-out $(WAIT),$(QUICK)))
@@ -179,11 +180,20 @@ target/packages/%/built:
 	mv $(@D)/tree/target/packages/*.deb $(@D)
 	rm -rf $(@D)/tree && touch $@
 
-more: hosts-tools released $(MORE_CLIENTS) $(MORE_WORKLOADS) $(GO_CLIENT) ## What takes too long for `make test`; PARTS="starts aged" chooses from tests/more/parts.txt
-	@tests/setup.sh java8 repositories
-	tests/hosts/roots.sh
+# What single suites need: tests/more/needs.txt.
+java8:
+	@tests/setup.sh java8
+
+old-hosts: java8
+	@tests/setup.sh repositories
+	tests/hosts/roots.sh old
 	tests/hosts/repositories.sh
-	tests/more/run.py $(PARTS)
+
+target/hosts/roots/%.made:
+	tests/hosts/roots.sh $*
+
+more: setup ## What takes too long for `make test`; MINUTES=45 takes the most urgent suites, PARTS="starts aged" these
+	tests/more/run.py $(PARTS) $(MINUTES:%=--minutes=%) $(SINCE:%=--since=%) $(LABS:%=--labs=%) $(if $(RESUME),--resume)
 
 soak: hosts-tools ## Losses of power at random moments under load, SOAK=50 of them; the same ones again: SEED=n
 	SOAK=$(or $(SOAK),50) tests/hosts/run.sh --soak $(if $(RESUME),--resume)
