@@ -7,6 +7,7 @@ use rocketmq_agent::{
     config::{cluster::Applied, inventory::Inventory, settings::Settings},
     control::audit::Audit,
     events::{Events, Trends},
+    host::hands,
     supervise::{self, process},
     sync::ledger::{GENERATIONS, Ledger},
 };
@@ -18,14 +19,16 @@ use rocketmq_agent_domain::{
     },
     explain::notice::NotifiedState,
     health::report::Event,
-    language::in_both,
+    language::{Text, in_both},
     observed::StoreMark,
+    operations::adoption::{Predecessor, handover::Stage},
+    register::document::intent::Course,
     resend::Deliveries,
     rollout::Record,
     scrub,
     vocabulary::{Cause, Timestamp},
 };
-use serde::{Serialize, de::DeserializeOwned};
+use serde::{Deserialize, Serialize, de::DeserializeOwned};
 use serde_json::Value;
 use std::{
     collections::{BTreeMap, BTreeSet},
@@ -154,6 +157,43 @@ fn note(kind: &str, text: &str) -> Value {
     }
 }
 
+/// The agent's record of an adopted process is private. This has its fields.
+#[derive(Serialize, Deserialize)]
+struct Adoption {
+    stage: Stage,
+    course: Option<Course>,
+    identity: process::Identity,
+    process: Predecessor,
+    conf: Option<Vec<u8>>,
+    trees: Vec<std::path::PathBuf>,
+    terms: BTreeMap<String, String>,
+    failure: Option<Text>,
+}
+
+/// Opens a file of a booted host. Returns its kind.
+fn open_of_host(path: &Path) -> String {
+    let (folder, stem) = (path.parent().unwrap(), path.file_stem().unwrap().to_str().unwrap());
+    let text = fs::read_to_string(path).unwrap();
+    let (kind, read) = match (folder.file_name().unwrap().to_str().unwrap(), stem) {
+        ("notes", _) => (stem, note(stem, &text)),
+        ("handovers", _) => ("adoption", reread::<Adoption>(&text)),
+        ("ledger", "vote") => return vote(folder.parent().unwrap(), &text),
+        ("ledger", _) => return document(folder.parent().unwrap(), stem, &text),
+        (_, "hands-off") => {
+            // A process looks for the switch in one place, so the file goes there.
+            let place = path.ancestors().find(|it| it.ends_with("hosts")).unwrap().join(stem);
+            hands::locate(&place.with_file_name("agent.toml"));
+            fs::rename(path, &place).unwrap();
+            assert_eq!(hands::reason().as_deref(), Some(text.trim()));
+            fs::remove_file(place).unwrap();
+            return stem.to_owned();
+        }
+        _ => panic!("no test opens {}", path.display()),
+    };
+    is_within(&serde_json::from_str(&text).unwrap(), &read, path.to_str().unwrap());
+    kind.to_owned()
+}
+
 fn vote(state: &Path, text: &str) -> String {
     let (_, recovered) = Ledger::open(state, GENERATIONS).unwrap();
     assert!(recovered.held.is_some() && recovered.lost.is_none());
@@ -207,4 +247,13 @@ fn every_file_that_a_release_stored_opens_whole() {
             .chain((release == "eee5e6c2").then_some("online-keys"))
             .for_each(|kind| assert!(kinds.contains(kind), "{release} has no {kind}"));
     }
+}
+
+#[test]
+fn the_adoptions_and_notes_of_booted_hosts_open_whole() {
+    let (from, folder) = (fixture("eee5e6c2", "hosts"), tempfile::tempdir().unwrap());
+    assert!(std::process::Command::new("cp").arg("-r").arg(from).arg(folder.path()).status().unwrap().success());
+    let kinds = BTreeSet::from_iter(files(folder.path()).iter().map(|path| open_of_host(path)));
+    let all = "adoption entry epoch hands-off queues rewind rewind-held shut-down timers-delivered timers-owed vote";
+    assert_eq!(Vec::from_iter(kinds).join(" "), all);
 }
