@@ -2,6 +2,7 @@
 #![allow(clippy::unwrap_used, clippy::panic)]
 
 mod aged;
+mod masters;
 
 use model::{
     Rule::{self, *},
@@ -37,6 +38,13 @@ fn broken_under(promise: Promise, lines: &str) -> Vec<Rule> {
 
 fn broken(lines: &str) -> Vec<Rule> {
     broken_under(Promise::TwoHostsOrOneDisk, lines)
+}
+
+/// Returns the excuses of a history that has no finding.
+fn excused(lines: &str) -> String {
+    let judgement = judge(&History::parse(&format!("{SOUND}{lines}")).unwrap(), Promise::TwoHostsOrOneDisk);
+    assert_eq!(judgement.findings, []);
+    judgement.excuses.to_string()
 }
 
 /// Returns a line for each second from 10 on.
@@ -185,12 +193,26 @@ fn only_a_new_master_may_break_the_order_of_a_young_group() {
 }
 
 #[test]
-fn two_hosts_may_acknowledge_only_on_different_timelines_or_by_election() {
-    let on = |timeline: &str| {
-        let said = format!("MEMBER vm2 10.0.0.2 broker-a {timeline}");
-        broken(&format!("1000 {said}\n2200 OK c-sync-1 broker-a 1 0 10.0.0.2 200\n3000 {said}"))
-    };
-    assert_eq!(["1", "2", "1 member-not-in-sync"].map(on), [vec![OneMaster], vec![], vec![]]);
+fn each_excuse_is_counted_when_it_prevents_a_finding() {
+    assert_eq!(excused("2210 BEGIN blackout vm2\n2300 DELETED sync"), "none");
+    let alone = |at| format!("5000 BEGIN emptied-store vm1\n{at} MEMBER vm1 10.0.0.1 broker-a 1 sync-lowered");
+    let off = "1000 MEMBER vm2 10.0.0.2 broker-a 1\n2300 BEGIN power-loss vm2\n9000 END power-loss vm2";
+    for (lines, counts) in [
+        ("2201 OK c-sync-3 broker-a 1 0 10.0.0.1 600\n2210 BEGIN blackout vm2", "Blackout 2"),
+        ("2201 GOT c-sync-2\n900001 LOG broker-a 1000", "Expired 1"),
+        ("2300 DELETED sync", "TopicDeleted 1"),
+        (&alone(2150), "OnlyCopy 1"),
+        (&alone(4500), "OnlyCopyToldLate 1"),
+        (&format!("{off}\n5000 BEGIN emptied-store vm1"), "BothCopies 1"),
+    ] {
+        assert_eq!(excused(&format!("{LOST}{lines}")), counts);
+    }
+    let promotion = "5000 CALM\n140000 TYPED vm1 0 group promote broker-a\n300000 WHOLE";
+    let back = |at| excused(&format!("{promotion}\n{at} OK c-sync-1 broker-a"));
+    assert_eq!([150_000, 250_000].map(back), ["none", "Promotion 1"]);
+    let ordered = |at, n| format!("{at} OK c-ordered-{n} broker-a 1 0 10.0.0.2 900\n{at} SORTED c-ordered-{n} 0\n");
+    let lines = ordered(6000, 1) + &ordered(7000, 0) + "8000 DELETED ordered\n2500 LATER c-sync-1\n";
+    assert_eq!(excused(&(lines + "5000 BEGIN partition vm1")), "TopicDeleted 2, YoungGroup 1, RetryMetFault 1");
 }
 
 #[test]

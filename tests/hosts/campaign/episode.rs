@@ -64,7 +64,7 @@ impl<'l> Run<'l> {
         ["one-way", "transactions", "orderly", "resume"].iter().for_each(|command| clients.tell(command));
         past.iter().for_each(|_| clients.tell("beat"));
         groups.iter().for_each(|group| clients.until_acknowledged_by(group, 400));
-        let recorder = Recorder::new(&lab.dir.join("events"));
+        let recorder = Recorder::new(lab);
         lab.vms.iter().for_each(|vm| recorder.watch(vm.name, vm.address));
         let faults = Faults { units, random: fastrand::Rng::with_seed(seed), steps: Vec::new() };
         let (proxied, operator) = (ProxiedClients::start(lab), Operator::default());

@@ -152,6 +152,11 @@ impl Campaign {
         if (folder == self.folder || self.cluster.is_by_hand) && self.cluster.release.is_none() {
             self.keep_costs(&history, &judgement);
         }
+        let has_controllers = ["controller", "witness"].contains(&self.cluster.mode);
+        assert!(
+            !has_controllers || judgement.masters.epochs > 0,
+            "no broker told its epochs, so OneMaster saw nothing"
+        );
         (done, judgement.findings.first().map(|it| (it.clone(), history.episode_at(it.at))))
     }
 

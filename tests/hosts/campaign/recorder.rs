@@ -1,13 +1,16 @@
-//! Writes the campaign's own events (`model::history`), and what the agents say every two seconds.
+//! Writes the campaign's own events (`model::history`), and what the agents and the brokers say every two seconds.
 
-use rocketmq_agent::host::web;
+use crate::lab::Lab;
+use rocketmq_agent::{
+    host::web,
+    rocketmq::remoting::{Broker, Client, Credential, ResponseCode},
+};
 use serde_json::Value;
 use std::{
-    collections::BTreeMap,
-    fs::File,
+    collections::{BTreeMap, BTreeSet},
+    fs::{self, File},
     io::Write,
     net::Ipv4Addr,
-    path::Path,
     sync::{Arc, Mutex, Weak},
     thread,
     time::{Duration, SystemTime, UNIX_EPOCH},
@@ -19,6 +22,8 @@ pub struct Recorder(Arc<Tape>);
 
 struct Tape {
     file: File,
+    /// The name and the key, in a cluster with access control.
+    administrator: String,
     /// What each agent answered last to `/v1/cluster`; null if it did not. Untyped, so that any release can be read.
     reports: Mutex<BTreeMap<&'static str, Value>>,
 }
@@ -35,9 +40,7 @@ impl Tape {
     fn note_report(&self, host: &str, address: Ipv4Addr, report: &Value) {
         let Some(verdict) = report["verdict"].as_str() else { return };
         self.note(&format!("STATUS {host} {verdict}"));
-        for it in
-            instances(report, host).filter(|it| it["instance"].as_str().is_some_and(|it| it.starts_with("broker")))
-        {
+        for it in brokers(report, host) {
             let (group, ids) = (it["instance"].as_str().unwrap(), ids(it).collect::<Vec<_>>().join(" "));
             self.note(&format!("MEMBER {host} {address} {group} {} {ids}", it["timeline"]));
             if let Some(end) = end_of_master(it) {
@@ -58,6 +61,10 @@ pub fn instances<'r>(report: &'r Value, host: &'r str) -> impl Iterator<Item = &
         .flat_map(|view| items(&view["report"]["instances"]))
 }
 
+fn brokers<'r>(report: &'r Value, host: &'r str) -> impl Iterator<Item = &'r Value> {
+    instances(report, host).filter(|it| it["instance"].as_str().is_some_and(|it| it.starts_with("broker")))
+}
+
 /// Returns the ids of an instance's findings.
 pub fn ids(instance: &Value) -> impl Iterator<Item = &str> {
     items(&instance["reasons"]).chain(items(&instance["warnings"])).filter_map(|it| it["id"].as_str())
@@ -69,9 +76,10 @@ pub fn end_of_master(instance: &Value) -> Option<u64> {
 }
 
 impl Recorder {
-    pub fn new(path: &Path) -> Self {
+    pub fn new(lab: &Lab) -> Self {
         Self(Arc::new(Tape {
-            file: File::options().create(true).append(true).open(path).unwrap(),
+            file: File::options().create(true).append(true).open(lab.dir.join("events")).unwrap(),
+            administrator: fs::read_to_string(lab.dir.join("administrator")).unwrap_or_default(),
             reports: Mutex::default(),
         }))
     }
@@ -92,7 +100,7 @@ impl Recorder {
         self.0.reports.lock().unwrap().get(host).cloned().unwrap_or_default()
     }
 
-    /// Asks a host's agent until the recorder is dropped.
+    /// Asks a host's agent and its brokers until the recorder is dropped.
     pub fn watch(&self, host: &'static str, address: Ipv4Addr) {
         let tape = Arc::downgrade(&self.0);
         thread::spawn(move || {
@@ -107,12 +115,39 @@ impl Recorder {
 
 async fn ask(tape: Weak<Tape>, host: &'static str, address: Ipv4Addr) {
     let (web, url) = (web::to_agents(2 * PERIOD).unwrap(), format!("http://{address}:9877/v1/cluster"));
+    let mut known = BTreeSet::new();
     loop {
         let body = async { web.get(&url).send().await?.text().await }.await;
         let report = body.ok().and_then(|body| serde_json::from_str(&body).ok()).unwrap_or_default();
         let Some(tape) = tape.upgrade() else { return };
         tape.note_report(host, address, &report);
+        for it in brokers(&report, host) {
+            let [group, address] = ["instance", "address"].map(|key| it[key].as_str().unwrap().to_owned());
+            if known.insert((group.clone(), address.clone())) {
+                let client = Client::new(PERIOD);
+                client.sign_as(tape.administrator.split_once(' ').map(|(name, key)| Credential::new(name, key)));
+                tokio::spawn(ask_epochs(Arc::downgrade(&tape), host, group, Broker::new(&client, address, PERIOD)));
+            }
+        }
         tape.reports.lock().unwrap().insert(host, report);
+        drop(tape);
+        tokio::time::sleep(PERIOD).await;
+    }
+}
+
+/// Asks the broker itself, so the answers go on while its agent is away.
+async fn ask_epochs(tape: Weak<Tape>, host: &'static str, group: String, broker: Broker) {
+    loop {
+        let epochs = match broker.epochs().await {
+            Ok((epochs, _)) => Some(epochs),
+            // A broker without controllers answers so (5.x `AdminBrokerProcessor.getBrokerEpochCache`).
+            Err(error) => (error.response_code() == Some(ResponseCode::SYSTEM_ERROR)).then(Vec::new),
+        };
+        let Some(tape) = tape.upgrade() else { return };
+        if let Some(epochs) = epochs {
+            let starts = Vec::from_iter(epochs.iter().map(|it| format!("{}:{}", it.epoch, it.start_offset)));
+            tape.note(&format!("EPOCHS {host} {group} {}", starts.join(" ")));
+        }
         drop(tape);
         tokio::time::sleep(PERIOD).await;
     }

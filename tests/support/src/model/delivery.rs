@@ -1,7 +1,8 @@
-//! The rules about messages: nothing is lost, skipped or invented, order holds, and a timeline has one master.
+//! The rules about messages: nothing is lost, skipped or invented, order holds, and no master is empty.
 
 use super::{
     Finding, Rule,
+    excuses::{Excuse, Excuses},
     history::{History, Millis, Send, Span, kind_and_number},
     schedule::Action,
 };
@@ -62,26 +63,32 @@ pub struct Delivery {
 }
 
 impl Delivery {
-    pub fn of(history: &History, promise: Promise) -> Self {
+    pub fn of(history: &History, promise: Promise, excuses: &mut Excuses) -> Self {
         let mut delivered = HashSet::new();
         let duplicates = history.deliveries.iter().filter(|it| !delivered.insert(it.1)).map(|it| it.0).collect();
-        let fate = |send: &Send| {
+        let is_deleted = |it: &Send| history.deletions.iter().any(|(kind, at)| it.is(kind) && it.at <= *at);
+        let mut fate = |send: &Send| {
             let stored = history.stored.as_ref()?;
             let got = delivered.contains(send.body) && (!send.is("grpc") || history.popped.contains(send.body));
-            match stored.contains(send.body) {
-                true => (!got).then_some(Fate::Skipped),
-                false if got && has_expired(history, send) => None,
-                false if !got && waits_for_clock(history, send) => None,
+            let (excuse, fate) = match stored.contains(send.body) {
+                true if got => return None,
+                _ if is_deleted(send) => (Excuse::TopicDeleted, None),
+                true => return Some(Fate::Skipped),
+                false if got && has_expired(history, send) => (Excuse::Expired, None),
+                false if !got && waits_for_clock(history, send) => (Excuse::ClockAhead, None),
                 false if history.aside.contains(send.body) && history.names(&ASIDE, send, |at| at > send.at) => {
-                    Some(Fate::SetAside)
+                    (Excuse::SetAside, Some(Fate::SetAside))
                 }
-                false if is_excluded(history, send, promise) => Some(Fate::LostAsStated),
-                false => Some(Fate::Lost),
-            }
+                false => match exclusion(history, send, promise) {
+                    Some(excuse) => (excuse, Some(Fate::LostAsStated)),
+                    None => return Some(Fate::Lost),
+                },
+            };
+            excuses.add(excuse, 1);
+            fate
         };
         let sends = history.sends.iter().filter(|it| it.group.is_some());
-        let is_deleted = |it: &Send| history.deletions.iter().any(|(kind, at)| it.is(kind) && it.at <= *at);
-        let promised = sends.clone().filter(|it| !it.is("rollback") && !is_deleted(it));
+        let promised = sends.clone().filter(|it| !it.is("rollback"));
         let fates = promised.filter_map(|it| Some((it.at, it.body.to_owned(), fate(it)?))).collect();
         Self { acknowledged: sends.count(), fates, duplicates }
     }
@@ -90,7 +97,7 @@ impl Delivery {
         self.fates.iter().filter(|it| it.2 == fate).count()
     }
 
-    pub fn findings(&self, history: &History, promise: Promise) -> Vec<Finding> {
+    pub fn findings(&self, history: &History, promise: Promise, excuses: &mut Excuses) -> Vec<Finding> {
         let of_fate = |fate, rule, what: &str| {
             let fates: Vec<_> = self.fates.iter().filter(|it| it.2 == fate).collect();
             let episodes = fates.chunk_by(|one, next| history.episode_at(one.0) == history.episode_at(next.0));
@@ -101,8 +108,10 @@ impl Delivery {
         let mut losses = of_fate(Fate::Lost, Rule::NothingLost, "acknowledged messages are gone");
         if matches!(promise, Promise::TwoHostsOrOneDisk | Promise::PageCacheWithoutSkips) {
             losses.extend(of_fate(Fate::Skipped, Rule::NothingSkipped, "stored messages were not delivered"));
+        } else {
+            excuses.add(Excuse::NotPromised, self.count(Fate::Skipped));
         }
-        let others = [invention, disorder, two_masters, empty_master].map(|find| find(history));
+        let others = [invention(history), disorder(history, excuses), empty_master(history)];
         let forks = history.logs.iter().filter(|(_, (_, difference))| !difference.is_empty());
         let fork = |(group, (_, how)): (_, &(_, _))| Finding {
             rule: Rule::ForksHeal,
@@ -138,8 +147,8 @@ fn waits_for_clock(history: &History, send: &Send) -> bool {
     history.halves.contains(send.body) && steps.any(|it| ahead(it).is_some_and(|by| history.end < it.to + by * 1000))
 }
 
-/// Returns whether a step that came after the send takes its message out of the promise.
-fn is_excluded<'h>(history: &History<'h>, send: &Send<'h>, promise: Promise) -> bool {
+/// Returns how a step that came after the send takes its message out of the promise, if one does.
+fn exclusion<'h>(history: &History<'h>, send: &Send<'h>, promise: Promise) -> Option<Excuse> {
     let moment = |it: &Span| match it.action {
         Action::OlderCopy => it.to,
         Action::ReadOnlyDisk if promise != Promise::TwoHostsOrOneDisk => it.from + FENCED,
@@ -158,17 +167,17 @@ fn is_excluded<'h>(history: &History<'h>, send: &Send<'h>, promise: Promise) -> 
     let destruction = faults.find(|it| it.action.destroys() && it.action != Action::FlippedBit);
     let lost_its_disk = destruction.is_some();
     match promise {
-        Promise::Nothing => true,
+        Promise::Nothing => Some(Excuse::NotPromised),
         Promise::PageCache | Promise::PageCacheWithoutSkips => {
-            lost_its_disk || later.filter(is_its_host).any(|it| within(CACHED)(&it))
+            (lost_its_disk || later.filter(is_its_host).any(|it| within(CACHED)(&it))).then_some(Excuse::NotPromised)
         }
         Promise::TwoHostsOrOneDisk => {
             let at_once: Vec<&Span> = later.filter(within(INSTANT)).collect();
             let is_blackout = at_once.iter().any(|it| within(UNFLUSHED)(it))
                 && at_once.iter().any(|it| it.action == Action::Blackout || it.host != at_once[0].host);
             let says_alone = |it: &&str| ALONE.contains(it);
-            let was_alone = match send.ip {
-                Some(_) => history.samples_around(send, PROBE).iter().flat_map(|it| &it.ids).any(says_alone),
+            let was_alone = |delay| match send.ip {
+                Some(_) => history.samples_around(send, delay).iter().flat_map(|it| &it.ids).any(says_alone),
                 // The commit of a transaction may be written as late as its check.
                 None => history.names(&ALONE, send, |at| at + PROBE >= send.at && at <= send.at + CHECKED),
             };
@@ -178,7 +187,12 @@ fn is_excluded<'h>(history: &History<'h>, send: &Send<'h>, promise: Promise) -> 
             let lost_both = destruction.is_some_and(|disk| {
                 at_once.iter().any(|it| it.host != disk.host && has_member(it.host) && disk.from <= it.to)
             });
-            is_blackout || lost_both || (lost_its_disk && was_alone)
+            match () {
+                () if is_blackout => Some(Excuse::Blackout),
+                () if lost_both => Some(Excuse::BothCopies),
+                () if lost_its_disk && was_alone(0) => Some(Excuse::OnlyCopy),
+                () => (lost_its_disk && was_alone(PROBE)).then_some(Excuse::OnlyCopyToldLate),
+            }
         }
     }
 }
@@ -209,40 +223,29 @@ fn has_young_group(history: &History) -> bool {
 
 /// Finds an acknowledged message that the orderly consumer first got after a later one of its queue. A young group has no
 /// promise for what a new master takes in the first episode.
-fn disorder(history: &History) -> Option<Finding> {
+fn disorder(history: &History, excuses: &mut Excuses) -> Option<Finding> {
     let is_young = has_young_group(history);
     let first_master = |of: &Send| history.sends.iter().filter(|it| it.group == of.group).find_map(|it| it.ip);
     let is_excused = |it: &Send| is_young && history.episode_at(it.at) == 0 && it.ip != first_master(it);
-    let acknowledged = history.sends.iter().filter(|it| it.group.is_some() && it.is("ordered") && !is_excused(it));
-    let acknowledged: HashSet<&str> = acknowledged.map(|it| it.body).collect();
-    history.sorted.iter().find_map(|(queue, got)| {
-        let mut seen = HashSet::new();
-        let firsts: Vec<_> = got.iter().filter(|it| acknowledged.contains(it.1) && seen.insert(it.1)).collect();
-        let pair = firsts.windows(2).find(|pair| kind_and_number(pair[0].1) > kind_and_number(pair[1].1))?;
-        let what = format!("{} came after {} in queue {queue}", pair[1].1, pair[0].1);
-        Some(Finding { rule: Rule::OrderHolds, at: pair[1].0, what })
-    })
+    let acknowledged = history.sends.iter().filter(|it| it.group.is_some() && it.is("ordered"));
+    let all = inversions(history, &acknowledged.clone().map(|it| it.body).collect());
+    let promised = inversions(history, &acknowledged.filter(|it| !is_excused(it)).map(|it| it.body).collect());
+    excuses.add(Excuse::YoungGroup, all.len().saturating_sub(promised.len()));
+    promised.into_iter().next()
 }
 
-/// Finds a timeline on which two hosts acknowledged. An election begins no timeline, so a converted group is left out.
-fn two_masters(history: &History) -> Option<Finding> {
-    let mut masters = HashMap::new();
-    // Only a group with controllers has this finding, and a conversion starts its members one after the other.
-    let samples = history.samples.iter().flat_map(|((_, group), samples)| samples.iter().map(move |it| (*group, it)));
-    let elected: HashSet<_> =
-        samples.filter(|it| it.1.ids.contains(&"member-not-in-sync")).map(|(group, it)| (group, it.timeline)).collect();
-    history.sends.iter().find_map(|send| {
-        let [before, after] = history.samples_around(send, 0) else { return None };
-        let (group, timeline) = (send.group?, before.timeline.filter(|it| after.timeline == Some(*it))?);
-        let host = history.host_of(send)?;
-        let first = *masters.entry((group, timeline)).or_insert(host);
-        let what = || format!("{first} and {host} acknowledged on timeline {timeline} of {group}");
-        (first != host && !elected.contains(&(group, Some(timeline)))).then(|| Finding {
-            rule: Rule::OneMaster,
-            at: send.at,
-            what: what(),
-        })
-    })
+/// Returns each of these messages that first came right after a later one.
+fn inversions(history: &History, bodies: &HashSet<&str>) -> Vec<Finding> {
+    let mut found = Vec::new();
+    for (queue, got) in &history.sorted {
+        let mut seen = HashSet::new();
+        let firsts: Vec<_> = got.iter().filter(|it| bodies.contains(it.1) && seen.insert(it.1)).collect();
+        for pair in firsts.windows(2).filter(|pair| kind_and_number(pair[0].1) > kind_and_number(pair[1].1)) {
+            let what = format!("{} came after {} in queue {queue}", pair[1].1, pair[0].1);
+            found.push(Finding { rule: Rule::OrderHolds, at: pair[1].0, what });
+        }
+    }
+    found
 }
 
 /// Finds a master that runs with less than a tenth of the log that its group had when the episode began. An empty one may

@@ -10,6 +10,7 @@
 //! | `STATUS HOST VERDICT` | what an agent says of the cluster |
 //! | `MEMBER HOST IP GROUP TIMELINE ID…` | what it says of one of its brokers, with the ids of its findings |
 //! | `MASTER HOST GROUP END` | that broker runs as a master, and its log ends there |
+//! | `EPOCHS HOST GROUP EPOCH:OFFSET…` | the broker itself lists these epochs, each with its start; none without controllers |
 //! | `LOG GROUP START [DIFFERENCE]` | at the end: where the master's log starts, and how the members' logs differ |
 //! | `STORED BODY`, `ASIDE BODY` | at the end: a master or a set-aside file has this message |
 //! | `QUEUES DIFFERENCE` | at the end: an offset of a queue gives different messages on two members |
@@ -89,6 +90,14 @@ pub struct Sample<'h> {
     pub ids: Vec<&'h str>,
 }
 
+/// What a broker answered when it was asked for its epochs.
+#[derive(Debug)]
+pub struct Epochs {
+    pub at: Millis,
+    /// The number and the first offset of each, oldest first.
+    pub starts: Vec<(u32, u64)>,
+}
+
 /// Where the log of a running master ended.
 #[derive(Debug)]
 pub struct LogEnd<'h> {
@@ -118,6 +127,8 @@ pub struct History<'h> {
     pub verdicts: BTreeMap<&'h str, Vec<(Millis, &'h str)>>,
     /// By host and group.
     pub samples: BTreeMap<(&'h str, &'h str), Vec<Sample<'h>>>,
+    /// By host and group.
+    pub epochs: BTreeMap<(&'h str, &'h str), Vec<Epochs>>,
     pub log_ends: Vec<LogEnd<'h>>,
     /// The host of each address.
     hosts: HashMap<&'h str, &'h str>,
@@ -186,6 +197,11 @@ impl<'h> History<'h> {
             "MASTER" => {
                 let (group, offset) = (fields.next()?, fields.next()?.parse().ok()?);
                 self.log_ends.push(LogEnd { at, host: first, group, offset });
+            }
+            "EPOCHS" => {
+                let start = |it: &str| it.split_once(':').and_then(|it| it.0.parse().ok().zip(it.1.parse().ok()));
+                let (group, starts) = (fields.next()?, fields.map(start).collect::<Option<_>>()?);
+                self.epochs.entry((first, group)).or_default().push(Epochs { at, starts });
             }
             "LOG" => drop(self.logs.insert(first, (word(more).0.parse().ok()?, word(more).1))),
             "STORED" => drop(self.stored.get_or_insert_default().insert(rest)),

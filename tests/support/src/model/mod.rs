@@ -3,7 +3,9 @@
 
 pub mod advice;
 pub mod delivery;
+pub mod excuses;
 pub mod history;
+pub mod masters;
 pub mod page;
 mod replays;
 mod routine;
@@ -12,7 +14,9 @@ pub mod service;
 pub mod table;
 
 use delivery::{Delivery, Promise};
+use excuses::Excuses;
 use history::{History, Millis};
+use masters::Masters;
 use std::fmt;
 
 /// What the checker demands of a history.
@@ -54,20 +58,24 @@ impl fmt::Display for Finding {
 /// The checker's result.
 pub struct Judgement {
     pub delivery: Delivery,
+    pub masters: Masters,
+    pub excuses: Excuses,
     /// In the order of their times.
     pub findings: Vec<Finding>,
 }
 
 pub fn judge(history: &History, promise: Promise) -> Judgement {
-    let delivery = Delivery::of(history, promise);
-    let mut findings = delivery.findings(history, promise);
-    findings.extend(replays::findings(history));
+    let mut excuses = Excuses::default();
+    let (delivery, masters) = (Delivery::of(history, promise, &mut excuses), Masters::of(history, &mut excuses));
+    let mut findings = delivery.findings(history, promise, &mut excuses);
+    findings.extend(masters.finding.clone());
+    findings.extend(replays::findings(history, &mut excuses));
     findings.extend(history.flaws.iter().map(|(at, rule, what)| Finding {
         rule: *rule,
         at: *at,
         what: (*what).to_owned(),
     }));
-    findings.extend(service::findings(history));
+    findings.extend(service::findings(history, &mut excuses));
     findings.sort_by_key(|it| it.at);
-    Judgement { delivery, findings }
+    Judgement { delivery, masters, excuses, findings }
 }

@@ -2,6 +2,7 @@
 
 use super::{
     Finding, Rule,
+    excuses::{Excuse, Excuses},
     history::{History, Millis, TENANTS, kind_and_number},
 };
 use std::collections::HashMap;
@@ -15,8 +16,8 @@ const REPLAY: [Millis; 2] = [300_000, 630_000];
 /// A retry is on two hosts or on a disk after this time.
 const SAFE: Millis = 10_000;
 
-pub fn findings(history: &History) -> impl Iterator<Item = Finding> {
-    [repetition(history), long_replay(history), lost_retry(history)].into_iter().flatten()
+pub fn findings(history: &History, excuses: &mut Excuses) -> impl Iterator<Item = Finding> {
+    [repetition(history), long_replay(history), lost_retry(history, excuses)].into_iter().flatten()
 }
 
 fn kind(body: &str) -> &str {
@@ -47,12 +48,15 @@ fn long_replay(history: &History) -> Option<Finding> {
 }
 
 /// RocketMQ waits for no disk and no slave when it takes a retry, so a fault may take one until its episode has ended.
-fn lost_retry(history: &History) -> Option<Finding> {
+fn lost_retry(history: &History, excuses: &mut Excuses) -> Option<Finding> {
     let meets_fault = |at: Millis| {
         let episodes = history.episodes.iter().filter(|it| at <= it.to);
         episodes.flat_map(|it| &it.spans).any(|it| it.action.is_fault() && it.from <= at + SAFE)
     };
     let overdue = history.retries.iter().filter_map(|(body, at)| Some(((*at)?, body)));
-    let (at, body) = overdue.filter(|(at, _)| at + NOTICED < history.end && !meets_fault(*at)).min()?;
+    let (excused, lost): (Vec<_>, Vec<_>) =
+        overdue.filter(|(at, _)| at + NOTICED < history.end).partition(|(at, _)| meets_fault(*at));
+    excuses.add(Excuse::RetryMetFault, excused.len());
+    let (at, body) = lost.into_iter().min()?;
     Some(Finding { rule: Rule::RetriesArrive, at, what: format!("the retry of {body} never came") })
 }

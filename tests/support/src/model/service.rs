@@ -2,8 +2,10 @@
 
 use super::{
     Finding, Rule,
+    excuses::{Excuse, Excuses},
     history::{Episode, History, Millis},
 };
+use std::collections::BTreeSet;
 
 /// Sends return within this time after the last fault. It includes the operator's patience and one command.
 pub const RETURN: Millis = 180_000;
@@ -14,8 +16,8 @@ pub const DISAGREEMENT: Millis = 60_000;
 /// An agent whose answers are further apart was silent in between.
 const SILENCE: Millis = 10_000;
 
-pub fn findings(history: &History) -> Vec<Finding> {
-    let of_episode = |it| [late_sends(history, it), dead_end(it), useless_advice(it)];
+pub fn findings(history: &History, excuses: &mut Excuses) -> Vec<Finding> {
+    let of_episode = |it| [late_sends(history, it, excuses), dead_end(it), useless_advice(it)];
     let clients_fail = |from: Millis, to: Millis| {
         let fails = |at| history.sends_between(at, at + SILENCE).iter().any(|it| it.has_failed() && it.is("sync"));
         (from..to).step_by(SILENCE as usize).all(fails)
@@ -32,7 +34,7 @@ pub fn findings(history: &History) -> Vec<Finding> {
     history.episodes.iter().flat_map(of_episode).chain(of_status).flatten().collect()
 }
 
-fn late_sends(history: &History, episode: &Episode) -> Option<Finding> {
+fn late_sends(history: &History, episode: &Episode, excuses: &mut Excuses) -> Option<Finding> {
     let calm = episode.calm.filter(|calm| episode.to > calm + RETURN)?;
     // A group that an episode adds also goes in it.
     let groups = history.samples.iter().filter(|(_, samples)| samples[0].at <= history.episodes[0].from + SILENCE);
@@ -41,9 +43,11 @@ fn late_sends(history: &History, episode: &Episode) -> Option<Finding> {
         let promotions = done.filter(|it| it.command.split(' ').take(3).eq(["group", "promote", group]));
         promotions.map(|it| it.at + PROMOTION).fold(calm + RETURN, Millis::max)
     };
-    let is_silent =
-        |group: &&str| history.sends_between(calm, deadline(group)).iter().all(|it| it.group != Some(group));
-    let group = groups.map(|((_, group), _)| *group).find(is_silent)?;
+    let is_silent = |group: &str, end| history.sends_between(calm, end).iter().all(|it| it.group != Some(group));
+    let late = groups.map(|((_, group), _)| *group).filter(|group| is_silent(group, calm + RETURN));
+    let (silent, excused): (BTreeSet<_>, BTreeSet<_>) = late.partition(|group| is_silent(group, deadline(group)));
+    excuses.add(Excuse::Promotion, excused.len());
+    let group = *silent.first()?;
     let what =
         format!("{group} acknowledged no send in the {} s after the last fault", (deadline(group) - calm) / 1000);
     Some(Finding { rule: Rule::SendsReturn, at: calm, what })

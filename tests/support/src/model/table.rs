@@ -41,7 +41,7 @@ pub struct Cost {
 }
 
 /// Returns a line with the figures of a whole run.
-pub fn summary(history: &History, Judgement { delivery, findings }: &Judgement) -> String {
+pub fn summary(history: &History, Judgement { delivery, masters, excuses, findings }: &Judgement) -> String {
     let faults = history.spans().filter(|it| it.action.is_fault()).count();
     let [lost, stated, aside, skipped] =
         [Fate::Lost, Fate::LostAsStated, Fate::SetAside, Fate::Skipped].map(|fate| delivery.count(fate));
@@ -50,12 +50,16 @@ pub fn summary(history: &History, Judgement { delivery, findings }: &Judgement) 
         None => "the masters could not be read".to_owned(),
     };
     format!(
-        "{} episodes, {faults} faults, {} operations; {} acknowledged, {fates}, {} duplicates; {} findings",
+        "{} episodes, {faults} faults, {} operations; {} acknowledged, {fates}, {} duplicates; {} findings\n  \
+         OneMaster judged {} sends in {} epochs and on {} timelines; excuses: {excuses}",
         history.episodes.len(),
         history.spans().count() - faults,
         delivery.acknowledged,
         delivery.duplicates.len(),
-        findings.len()
+        findings.len(),
+        masters.sends,
+        masters.epochs,
+        masters.timelines
     )
 }
 
@@ -68,7 +72,7 @@ fn culprit(history: &History, sent: Millis) -> usize {
 }
 
 /// Returns the cost of each episode. `run` has what they share.
-pub fn costs(history: &History, Judgement { delivery, findings }: &Judgement, run: &Cost) -> Vec<Cost> {
+pub fn costs(history: &History, Judgement { delivery, findings, .. }: &Judgement, run: &Cost) -> Vec<Cost> {
     let cost = |(number, episode): (usize, &Episode)| {
         let is_its = |at: &Millis| history.episode_at(*at) == number;
         let fates = |wanted: &[Fate]| {
