@@ -1,7 +1,7 @@
 //! Compares the commit logs of a group's members by reading their files from this machine. Only the end of a log comes
 //! from the agents' reports.
 
-use crate::{lab::Lab, real::poll, vm::DATA};
+use crate::{lab::Lab, real::poll};
 use std::{
     fs::{self, File},
     io::{self, Read, Seek, SeekFrom},
@@ -28,7 +28,7 @@ impl Log {
     /// Returns the log of a group's member on a host.
     pub fn new(lab: &Lab, host: &str, group: &str) -> Self {
         let vm = lab.vms.iter().find(|vm| vm.name == host).unwrap();
-        Self { host: vm.name, folder: vm.path(&format!("{DATA}/{group}/store/commitlog")) }
+        Self { host: vm.name, folder: vm.disk.in_host.join(group).join("store/commitlog") }
     }
 
     /// Returns its files with their start offsets, oldest first.

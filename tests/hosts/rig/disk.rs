@@ -19,7 +19,7 @@ pub struct Disk {
     /// Its mount point on this machine.
     mounted: PathBuf,
     /// Its mount point in the host's root.
-    in_host: PathBuf,
+    pub in_host: PathBuf,
 }
 
 impl Disk {
@@ -49,6 +49,14 @@ impl Disk {
     fn mount(&self) {
         run("mount", &["-o", "loop", &shown(&self.image), &shown(&self.mounted)]);
         run("mount", &["--bind", &shown(&self.mounted), &shown(&self.in_host)]);
+    }
+
+    /// Gives it another mount point in the host's root. The host must be off.
+    pub fn move_to(&mut self, in_host: PathBuf) {
+        self.unmount();
+        fs::create_dir_all(&in_host).unwrap();
+        self.in_host = in_host;
+        self.mount();
     }
 
     pub fn remount(&self, mode: &str) {

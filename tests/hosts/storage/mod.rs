@@ -2,3 +2,4 @@
 
 pub mod scrub;
 pub mod stores;
+pub mod unseen;

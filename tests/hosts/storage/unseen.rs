@@ -1,0 +1,76 @@
+//! Tests that the agent does not take a store or a queue that it cannot see for an empty one.
+
+use crate::{
+    aged::past::{GROUP, create, delivers, is_acknowledged, send},
+    commit_logs::{Log, all_logs_agree},
+    lab::Lab,
+    members::member,
+    operations::ok,
+    real::{LONG, until},
+    vm::{DATA, Vm},
+};
+
+/// Stands in for a device that appears late.
+const DEVICE: &str = "[Unit]\nDefaultDependencies=no\n[Service]\nType=oneshot\nRemainAfterExit=yes\n\
+                      ExecStart=/bin/sh -c 'until test -e /run/attached; do sleep 0.2; done'\n";
+
+/// Leaves the data disk to the host's fstab, which mounts it once /run/attached exists. The host must be off.
+fn delay_disk(vm: &mut Vm) {
+    let device = vm.path("srv/disk");
+    vm.disk.move_to(device);
+    vm.write("etc/systemd/system/late-disk.service", DEVICE);
+    vm.write("etc/fstab", &format!("/srv/disk /{DATA} none bind,nofail,x-systemd.requires=late-disk.service 0 0\n"));
+}
+
+pub fn a_tail_on_a_disk_that_mounts_late_is_delivered_again(lab: &mut Lab) {
+    let sync = |vm: &Vm| drop(vm.ok(&["sync", "-f", &format!("/{DATA}")]));
+    create(lab, GROUP, "Tail");
+    let early = send(lab, GROUP, "Tail", "early", 20);
+    sync(lab.host("vm1"));
+    // The agent must not note how far the log has reached, or its master would wait for the tail.
+    lab.host("vm1").ok(&["systemctl", "stop", "rocketmq-agent"]);
+    let (master, tail) = (member(lab, "vm1", GROUP), Vec::from_iter((0..20).map(|number| format!("tail-{number}"))));
+    tail.iter().for_each(|body| assert!(is_acknowledged(lab, &master, "Tail", body.clone()), "{body}"));
+    sync(lab.host("vm2"));
+    lab.vms.iter_mut().for_each(Vm::power_off);
+    Log::new(lab, "vm1", GROUP).cut(Log::new(lab, "vm2", GROUP).start_of_last(tail.len()));
+    delay_disk(lab.vm("vm2"));
+    lab.vm("vm2").boot();
+    until(LONG, "the agent answers without its disk", || lab.report("vm2").is_ok());
+    lab.vm("vm1").boot();
+    until(2 * LONG, "the master serves alone", || is_acknowledged(lab, &master, "Warm", "up".to_owned()));
+    assert_eq!(lab.wait(master.max_offset("Tail", 0)).unwrap(), 20, "the master has lost the tail");
+    let later = send(lab, GROUP, "Tail", "later", 30);
+    lab.host("vm2").ok(&["touch", "/run/attached"]);
+    until(2 * LONG, "the tail is sent again", || {
+        let reasons = lab.instance("vm2", GROUP).map(|it| it.reasons).unwrap_or_default();
+        assert!(reasons.iter().all(|it| it.id != "diverged"), "{reasons:?}");
+        lab.wait(master.max_offset("Tail", 0)).is_ok_and(|end| end >= 70)
+    });
+    lab.until_ready();
+    lab.receive_all("Tail", "TailReader", &[early, tail, later].concat());
+    all_logs_agree(lab);
+}
+
+pub fn a_slave_keeps_a_queue_whose_folder_its_master_has_lost(lab: &mut Lab) {
+    create(lab, GROUP, "Unread");
+    let (unread, vm1, slave) = (send(lab, GROUP, "Unread", "unread", 20), lab.host("vm1"), member(lab, "vm2", GROUP));
+    // RocketMQ would rebuild a queue whose messages are the last ones of the log.
+    send(lab, GROUP, "Warm", "later", 5);
+    let kept = || lab.wait(slave.max_offset("Unread", 0)).ok();
+    until(LONG, "the slave has the queue", || kept() == Some(20));
+    ok(vm1, &format!("stop {GROUP} --now"));
+    until(LONG, "the master has stopped", || lab.instance("vm1", GROUP).is_ok_and(|it| it.pid.is_none()));
+    vm1.ok(&["rm", "-r", &format!("/{DATA}/{GROUP}/store/consumequeue/Unread")]);
+    ok(vm1, &format!("start {GROUP}"));
+    until(2 * LONG, "the agent doubts the queue", || {
+        assert!(kept().is_none_or(|end| end == 20), "the slave's queue was deleted");
+        let members = ["vm1", "vm2"].into_iter().filter_map(|host| lab.instance(host, GROUP).ok());
+        members.flat_map(|it| [it.reasons, it.warnings]).flatten().any(|it| it.id == "queues-in-doubt")
+    });
+    let advice = crate::vm::text(&vm1.exec(&["rocketmq-agent", "explain"]));
+    assert!(advice.contains("switchover"), "{advice}");
+    ok(vm1, &format!("group switchover {GROUP} --yes"));
+    lab.until_ready();
+    delivers(lab, "Unread", "UnreadReader", &unread);
+}
