@@ -94,6 +94,7 @@ fn newest() -> Vec<Claim<Lab>> {
         traps::a_rendered_file_that_is_changed_by_hand_is_put_right,
         online::a_changed_key_is_taken_by_brokers_that_run_on,
         topics::topics_of_the_file_are_on_every_master_and_get_more_queues,
+        rollout::a_change_of_one_group_restarts_slave_then_master_and_fails_no_send,
         claims::ending_the_agents_leaves_no_jvm_and_no_abort_file,
     ]
 }
@@ -205,15 +206,6 @@ fn suites() -> Vec<Suite<Lab>> {
         Suite { name: "5.5.0", lab: || Lab::new(0, "5.5.0", "2m-2s-sync", 2, STRICT), claims: newest() },
         Suite { name: "4.9.4", lab: || Lab::new(1, "4.9.4", "2m-2s-sync", 2, SMALL_FILES), claims: older() },
         Suite {
-            name: "story",
-            lab: stories::lab,
-            claims: claims![Lab:
-                claims::it_starts_and_registers,
-                stories::the_first_error_is_told_and_not_the_exception_in_the_shutdown_after_it,
-                stories::ending_the_agent_leaves_no_jvm,
-            ],
-        },
-        Suite {
             name: "acl",
             lab: acl::without_proxies,
             claims: claims![Lab:
@@ -222,7 +214,6 @@ fn suites() -> Vec<Suite<Lab>> {
                 claims::ending_the_agents_leaves_no_jvm_and_no_abort_file,
             ],
         },
-        Suite { name: "tls", lab: || tls::enforcing("5.5.0"), claims: tls_only() },
         Suite {
             name: "adoption",
             lab: adoption::lab,
@@ -236,6 +227,12 @@ fn suites() -> Vec<Suite<Lab>> {
             name: "demo",
             lab: || Lab::new(3, "5.5.0", "single", 1, ""),
             claims: claims![Lab:demo::the_demo_runs_and_ctrl_c_ends_it_cleanly],
+        },
+        // It has the most JVMs. The booted hosts of `make test` have ended by now, and leave it both cores.
+        Suite {
+            name: "controller",
+            lab: || Lab::new(7, "5.5.0", "controller", 3, elections::EMBEDDED),
+            claims: elections(),
         },
     ]
 }

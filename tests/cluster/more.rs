@@ -314,6 +314,7 @@ pub fn more() -> Vec<Suite<Lab>> {
                 claims::ending_the_agents_leaves_no_jvm_and_no_abort_file,
             ],
         },
+        Suite { name: "tls", lab: || tls::enforcing("5.5.0"), claims: tls_only() },
         Suite { name: "tls-4.9.4", lab: || tls::enforcing("4.9.4"), claims: tls_only() },
         Suite {
             name: "embedding",

@@ -124,6 +124,25 @@ fn in_turn(text: &str) -> String {
     format!("{rollout}{text}")
 }
 
+/// Two turns in place of six, for `make test`.
+pub fn a_change_of_one_group_restarts_slave_then_master_and_fails_no_send(lab: &mut Lab) {
+    const KEY: &str = "sendMessageThreadPoolNums";
+    lab.create_topic("Turns");
+    let sender = Sender::start_with_defaults(lab, "Turns", "turns", 20);
+    let groups = format!(
+        "[[group]]\nname = 'broker-a'\nhosts = ['vm1', 'vm2']\nconfig = {{ {KEY} = 5 }}\n\
+         [[group]]\nname = 'broker-b'\nhosts = ['vm2', 'vm1']\n"
+    );
+    with_file(lab, &(in_turn(&fs::read_to_string(lab.cluster_file()).unwrap()) + &groups));
+    assert_eq!(follow(lab, |_| {}), ORDER[2..4]);
+    for host in ["vm1", "vm2"] {
+        let config = lab.wait(lab.broker(host, "broker-a").config()).unwrap();
+        assert_eq!([&config[KEY], &config[PERMISSION]], ["5", "6"], "{host}");
+    }
+    sender.until_acknowledged(20);
+    lab.receive_all("Turns", "TurnReader", &sender.stop_all_acknowledged());
+}
+
 /// The release changes too, in the same restarts.
 pub fn a_changed_file_is_rolled_out_in_order_under_load_and_nothing_is_lost(lab: &mut Lab) {
     lab.create_topic("Rolled");
