@@ -40,6 +40,7 @@ fn epochs_are_judged_where_no_agent_names_a_timeline() {
 #[test]
 fn a_send_between_two_epochs_is_counted_as_unknown() {
     assert_eq!(excused(&elected("1:0", "1:0 2:400")), "EpochUnknown 1");
+    assert_eq!(excused("3000 EPOCHS vm1 broker-a 1:0"), "none", "the first answer stands for the time before it");
 }
 
 #[test]

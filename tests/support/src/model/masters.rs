@@ -59,7 +59,8 @@ impl Masters {
 /// list of epochs, so the later answer alone would not do.
 fn term<'h>(history: &History<'h>, send: &Send<'h>, lists: &[Epochs], excuses: &mut Excuses) -> Option<Term> {
     let next = lists.partition_point(|it| it.at <= send.at);
-    let [before, after] = [lists[..next].last(), lists.get(next)]
+    // The clients warm up before the first answer, and before any fault.
+    let [before, after] = [lists.get(next.saturating_sub(1)), lists.get(next)]
         .map(|list| list?.starts.iter().rfind(|it| Some(it.1) <= send.offset).map(|it| it.0));
     let samples = history.samples_around(send, 0);
     if before != after {
