@@ -24,7 +24,7 @@ use rocketmq_agent_domain::{
     rocketmq::{acl::ACCOUNTS, properties::FIRST_LINE},
     vocabulary::{Fact, InstanceName},
 };
-use std::{collections::BTreeMap, path::PathBuf};
+use std::collections::BTreeMap;
 
 /// What is known about each process.
 pub type Processes = BTreeMap<InstanceName, Fact<ProcessState>>;
@@ -37,7 +37,7 @@ pub async fn observe(
     installer: &Installer,
     account: Option<Account>,
 ) -> Observed {
-    let missing = mounts::missing();
+    let missing = mounts::MissingMounts::read();
     let directories = desired
         .directories
         .iter()
@@ -68,12 +68,11 @@ pub async fn observe(
 fn observe_directory(
     desired: &Desired,
     directory: &Directory,
-    missing: &[PathBuf],
+    missing: &mounts::MissingMounts,
     account: Option<Account>,
 ) -> Result<DirectoryState, FileError> {
     let (path, whose) = (&directory.path, Whose::new(directory.owner, account));
-    if let Some(mount) = missing.iter().find(|mount| path.starts_with(mount)) {
-        let why = text!("lies on a disk that is not mounted ({})", "所在的磁盘没有挂载（{}）", mount.display());
+    if let Some(why) = missing.obstacle(path) {
         return Ok(DirectoryState::Unusable(why));
     }
     if let Some(state) = desired.instances.iter().find_map(|it| binds::observe(path, it.launch.binds.get(path)?)) {

@@ -1,7 +1,8 @@
-//! Checks the mounts that bring a store from somebody's home into its instance's folder. Without its mount, a store would
-//! pass for an empty one.
+//! Checks the mounts of a store: its disks, and those that bring it from somebody's home into its instance's folder. Without
+//! its mount, a store would pass for an empty one.
 
 use super::state::holds_files;
+use crate::host::mounts::MissingMounts;
 use rocketmq_agent_domain::{desired::launch::Launch, language::Text, observed::DirectoryState};
 use std::{fs, os::unix::fs::MetadataExt, path::Path};
 
@@ -33,6 +34,12 @@ pub fn observe(point: &Path, source: &Path) -> Option<DirectoryState> {
 /// # Errors
 /// A mount of this instance is missing.
 pub fn require(launch: &Launch) -> Result<(), Text> {
+    let (missing, stores) = (MissingMounts::read(), launch.store.iter().flat_map(|it| [&it.root, &it.commit_log]));
+    for folder in stores.chain(launch.binds.values()).chain([&launch.directory]) {
+        if let Some(why) = missing.obstacle(folder) {
+            return Err(text!("{} {why}", "{} {why}", folder.display()));
+        }
+    }
     match launch.binds.iter().find(|(point, source)| observe(point, source).is_some()) {
         Some((point, source)) => {
             Err(text!("{} is not mounted at {}", "{} 没有挂载到 {}", source.display(), point.display()))
