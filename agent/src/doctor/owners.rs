@@ -3,10 +3,10 @@
 use super::{Check, Finding, Host};
 use crate::host::{
     accounts::Account,
-    owners::{Strangers, give, strangers},
+    owners::{Given, Strangers, give, give_open, strangers},
     unprivileged,
 };
-use crate::store::binds;
+use crate::store::{binds, recognition::open_data};
 use anyhow::{Context, bail};
 use rocketmq_agent_domain::{desired::Instance, language::Text};
 use std::{
@@ -33,11 +33,16 @@ pub(super) static CHECK: Check = Check {
 /// The folders that RocketMQ writes to. `conf` is not among them: the agent writes it, and brokers only read it.
 const WRITTEN: [&str; 3] = ["store", "logs", "tmp"];
 
-fn trees(instance: &Instance) -> Vec<PathBuf> {
+/// Returns the trees that the agent has made.
+fn own_trees(instance: &Instance) -> Vec<PathBuf> {
     let launch = &instance.launch;
     let mut trees = Vec::from_iter(WRITTEN.map(|name| launch.directory.join(name)));
     trees.retain(|tree| !launch.binds.contains_key(tree));
-    // The file may name any folder, so it must have RocketMQ's lock.
+    trees
+}
+
+fn trees(instance: &Instance) -> Vec<PathBuf> {
+    let (launch, mut trees) = (&instance.launch, own_trees(instance));
     let stores = launch.store.iter().filter(|it| binds::require(launch).is_ok() && it.root.join("lock").is_file());
     for tree in stores.flat_map(|it| [&it.root, &it.commit_log]) {
         if !trees.iter().any(|above| tree.starts_with(above)) {
@@ -45,6 +50,11 @@ fn trees(instance: &Instance) -> Vec<PathBuf> {
         }
     }
     trees
+}
+
+/// The cluster file may name any folder, so such a tree must hold a broker's data.
+fn give_tree(instance: &Instance, tree: &PathBuf, account: Account) -> io::Result<Given> {
+    if own_trees(instance).contains(tree) { give(tree, account) } else { give_open(open_data(tree)?, tree, account) }
 }
 
 /// Searches with the account's rights: a folder that it may not enter belongs to somebody else.
@@ -63,9 +73,17 @@ fn run(host: &Host) -> Vec<Finding> {
         }
     };
     let mut findings = Vec::new();
+    let own = Vec::from_iter(host.instances().iter().flat_map(own_trees));
     for tree in host.instances().iter().flat_map(trees) {
         match strangers_below(&tree, account) {
             Ok(None) => {}
+            Ok(Some(found)) if !own.contains(&tree) && let Err(error) = open_data(&tree) => findings.push(Finding::fail(
+                text!("{found}, and `--fix` leaves {} alone: {error}", "{found}，而 `--fix` 不会改动 {}：{error}", tree.display()),
+                text!(
+                    "check this path in [host.stores] and [host.commit_logs]. If it is right, change its owner by hand",
+                    "请检查 [host.stores] 和 [host.commit_logs] 中的这个路径。如果它是对的，请手工更改属主"
+                ),
+            )),
             Ok(Some(found)) => findings.push(Finding::fail(
                 found.to_string(),
                 text!(
@@ -108,7 +126,7 @@ fn repair(host: &Host) -> anyhow::Result<Vec<Text>> {
             continue;
         }
         for tree in wrong {
-            let given = give(&tree, account).with_context(|| {
+            let given = give_tree(instance, &tree, account).with_context(|| {
                 text!("cannot change the owner of everything in {}", "无法改变 {} 下所有文件的属主", tree.display())
             })?;
             done.push(text!(

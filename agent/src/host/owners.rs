@@ -99,8 +99,15 @@ pub struct Given {
 /// # Errors
 /// An entry cannot be read or changed. Earlier entries are changed by then.
 pub fn give(root: &Path, account: Account) -> io::Result<Given> {
+    untrusted::if_there(untrusted::folder(root))?.map_or(Ok(Given::default()), |open| give_open(open, root, account))
+}
+
+/// Does the same for a folder that the caller has opened and checked.
+///
+/// # Errors
+/// As for [`give`].
+pub fn give_open(folder: OwnedFd, root: &Path, account: Account) -> io::Result<Given> {
     let mut given = Given::default();
-    let Some(folder) = untrusted::if_there(untrusted::folder(root))? else { return Ok(given) };
     let (uid, gid) = (Some(Uid::from_raw(account.uid)), Some(Gid::from_raw(account.gid)));
     let own = fstat(&folder)?;
     if (own.st_uid, own.st_gid) != (account.uid, account.gid) {

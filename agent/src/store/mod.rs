@@ -22,6 +22,7 @@ pub mod offsets;
 pub mod parts;
 pub mod queue_reserve;
 pub mod queues;
+pub mod recognition;
 pub mod recovery;
 pub mod rewind;
 pub mod room;

@@ -6,7 +6,7 @@ use crate::host::accounts;
 use rustix::{
     fd::{AsFd, OwnedFd},
     fs::{
-        AtFlags, CWD, Dir, FileType, Mode, OFlags, ResolveFlags, fcntl_setfl, fstat, openat, openat2, readlinkat,
+        AtFlags, CWD, Dir, FileType, Mode, OFlags, ResolveFlags, Stat, fcntl_setfl, fstat, openat, openat2, readlinkat,
         statat,
     },
     io::Errno,
@@ -59,9 +59,7 @@ pub fn folder_in(folder: impl AsFd, name: &OsStr) -> io::Result<OwnedFd> {
 
 /// Opens a folder component by component.
 pub(super) fn walked(path: &Path) -> io::Result<OwnedFd> {
-    let found = find(path)?;
-    // A path without a last name ends in the folder itself: `/` or `..`.
-    folder_in(&found.folder, found.name.as_deref().unwrap_or(OsStr::new(".")))
+    find(path)?.open_folder()
 }
 
 /// Opens a regular file for reading. Never blocks, whatever lies there.
@@ -190,7 +188,34 @@ pub(super) struct Found {
     pub name: Option<OsString>,
 }
 
+/// Opens a folder that changes its owner. Any user who can turn a link on its way could choose that folder.
+///
+/// # Errors
+/// As for [`folder`], and for a link that anybody but root could have made.
+pub fn folder_over_roots_links(path: &Path) -> io::Result<OwnedFd> {
+    let maker = |link: &Stat, folder: &Stat| {
+        [link.st_uid, folder.st_uid].into_iter().find(|uid| *uid != 0).or_else(|| by_account(link, folder))
+    };
+    resolve(path, maker)?.open_folder()
+}
+
+impl Found {
+    fn open_folder(&self) -> io::Result<OwnedFd> {
+        // A path without a last name ends in the folder itself: `/` or `..`.
+        folder_in(&self.folder, self.name.as_deref().unwrap_or(OsStr::new(".")))
+    }
+}
+
+fn by_account(link: &Stat, folder: &Stat) -> Option<u32> {
+    (link.st_uid == accounts::ID || is_open(folder)).then_some(accounts::ID)
+}
+
 pub(super) fn find(path: &Path) -> io::Result<Found> {
+    resolve(path, by_account)
+}
+
+/// `maker` returns the untrusted user who could have made a link in a folder.
+fn resolve(path: &Path, maker: fn(&Stat, &Stat) -> Option<u32>) -> io::Result<Found> {
     let mut rest: VecDeque<OsString> = path.components().map(|part| part.as_os_str().to_owned()).collect();
     let start = rest.pop_front_if(|part| part == "/").unwrap_or_else(|| ".".into());
     let mut folder = openat(CWD, &start, PASS, Mode::empty())?;
@@ -213,12 +238,12 @@ pub(super) fn find(path: &Path) -> io::Result<Found> {
                 if links > LINKS {
                     return Err(Errno::LOOP.into());
                 }
-                if is_root() && (found.st_uid == accounts::ID || is_open(&fstat(&folder)?)) {
+                if let Some(uid) = maker(&found, &fstat(&folder)?).filter(|_| is_root()) {
                     return Err(io::Error::other(text!(
                         "{} is a link that user id {} could have made, and it is not followed",
                         "{} 是用户 id {} 可能建立的链接，所以不跟随它",
                         part.display(),
-                        accounts::ID
+                        uid
                     )));
                 }
                 let target = readlinkat(&folder, &part, Vec::new())?;
