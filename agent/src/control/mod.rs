@@ -26,6 +26,7 @@ mod change;
 mod client;
 mod custody;
 mod hosts;
+mod identity;
 mod server;
 mod shutdown;
 mod socket;
@@ -88,6 +89,9 @@ pub struct Apply {
     /// A person has given up what the file's releases cannot read.
     #[serde(default)]
     pub leave_unread: bool,
+    /// A person says that this machine is its host at a new address, and no clone.
+    #[serde(default)]
+    pub has_moved: bool,
 }
 
 /// A change that leaves the cluster file as it is.

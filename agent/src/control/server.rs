@@ -125,6 +125,7 @@ impl Doors {
 
     /// Returns config sync, if it can reach another host.
     fn link_to(&self, host: &HostName) -> Result<&Handle, Refusal> {
+        self.require_address().map_err(|why| Refusal(StatusCode::CONFLICT, why))?;
         self.sync.as_ref().filter(|handle| handle.book.has_trust()).ok_or_else(|| {
         let why = text!(
             "{host} accepts no orders from this host, because they share neither a secret nor certificates: run the \
@@ -190,8 +191,8 @@ async fn apply(
     let handle = doors.sync()?;
     let base = apply.base.map_or(text!("the first", "第一份"), |base| text!("to {base:.12}", "基于 {base:.12}"));
     let line = Line::asked(who, &apply.author, "apply", base, &apply.message);
-    let document = changed(&doors.state_dir, handle, apply).await;
-    Ok(Both(propose(&doors, handle, line, document).await))
+    let (has_moved, document) = (apply.has_moved, changed(&doors.state_dir, handle, apply).await);
+    Ok(Both(propose(&doors, handle, line, document, has_moved).await))
 }
 
 async fn decide(
@@ -206,13 +207,16 @@ async fn decide(
         Decision::Confirm => "confirm",
     };
     let line = Line::asked(who, &decide.author, verb, String::new(), &decide.message);
-    Ok(Both(propose(&doors, handle, line, decided(handle, decide)).await))
+    Ok(Both(propose(&doors, handle, line, decided(handle, decide), false).await))
 }
 
-async fn propose(doors: &Doors, handle: &Handle, line: Line, document: Result<Document, Text>) -> Applied {
+async fn propose(doors: &Doors, handle: &Handle, line: Line, next: Result<Document, Text>, has_moved: bool) -> Applied {
     doors.audit.note(line.clone());
-    let applied = match document {
-        Ok(document) => in_words(handle.propose(document.clone()).await, &document),
+    let applied = match next {
+        Ok(next) => match doors.may_propose(handle, &next, has_moved).await {
+            Ok(()) => in_words(handle.propose(next.clone()).await, &next),
+            Err(why) => Applied::Refused { why },
+        },
         Err(why) => Applied::Refused { why },
     };
     let outcome = match &applied {

@@ -69,9 +69,9 @@ findings! {
         "写这个文件，每个管理员一行 name=password,1，并交给 RocketMQ 的账号，权限 0600";
     ADDRESS_ON_NO_CARD: "address-not-here",
         "this host does not have the address {address}‹ (it has {found})›",
-        "correct host.address in cluster.toml, or set nat = true there"
+        "if this VM is a clone, stop its agent. Otherwise correct host.address in cluster.toml, or set nat = true there; with config sync, then run `rocketmq-agent apply --moved -m moved`"
         => "地址 {address} 不在本机的任何网卡上‹（本机有 {found}）›",
-        "改正 cluster.toml 的 host.address，或在那里写 nat = true";
+        "如果这台虚拟机是克隆，请停止它的 agent。否则改正 cluster.toml 的 host.address，或在那里写 nat = true；使用配置同步时，再运行 `rocketmq-agent apply --moved -m moved`";
     NOT_CARRIED_OUT: "declared-not-reached",
         "this change from cluster.toml is still due: it {change}",
         "the agent tries every 30 s while the broker is ready; its log has the broker's answer"
