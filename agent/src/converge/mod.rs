@@ -5,6 +5,7 @@
 mod acks;
 pub mod agreement;
 mod broker;
+mod census;
 pub mod election;
 mod epochs;
 pub mod fences;
@@ -164,6 +165,7 @@ impl Jvm {
             election::watch_heirs(beside()),
             election::end_deadlock(self.clone()),
             rewind::run(beside()),
+            census::run(beside()),
             queues::run(beside()),
             retention::run(self.clone()),
             metadata::run(beside()),

@@ -3,18 +3,20 @@
 
 use super::lost_tables::{self, Tables};
 use crate::rocketmq::{masters::Metadata, remoting::Broker};
-use rocketmq_agent_domain::{desired::launch::Launch, vocabulary::InstanceName};
-use std::{collections::BTreeMap, fs, time::SystemTime};
+use rocketmq_agent_domain::{
+    desired::launch::Launch,
+    vocabulary::{InstanceName, Timestamp},
+};
+use std::collections::BTreeMap;
 
 /// When each broker has started that was seen with its tables.
 #[derive(Default)]
-pub(super) struct Deletions(BTreeMap<InstanceName, SystemTime>);
+pub(super) struct Deletions(BTreeMap<InstanceName, Timestamp>);
 
 impl Deletions {
     pub async fn look(&mut self, broker: &Broker, launch: &Launch) -> anyhow::Result<()> {
         let Some(store) = &launch.store else { return Ok(()) };
-        // Each start writes this file before the broker answers (`DefaultMessageStore.start`, 4.7.0-5.5.0).
-        let start = || fs::symlink_metadata(store.root.join("lock"))?.modified();
+        let start = || super::queues::census::process(&store.root);
         let began = start()?;
         if self.0.get(&launch.instance) != Some(&began) {
             let running = Tables { metadata: Metadata::of(broker).await?, offsets: broker.consumer_offsets().await? };

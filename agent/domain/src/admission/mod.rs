@@ -6,6 +6,7 @@
 //! both cases are ruled out.
 
 pub mod branch;
+pub mod census;
 pub mod elected;
 pub mod finding;
 pub mod offsets;

@@ -4,7 +4,7 @@
 //! Each member builds its queues by itself, and appends a message whatever its queue offset says (`ConsumeQueue`,
 //! 4.5-5.5.0). See `docs/decisions/0088-queues.md`.
 
-use super::{finding, offsets::Offsets, rewind::queues};
+use super::{finding, offsets::Offsets};
 use crate::vocabulary::Cause;
 use serde::{Deserialize, Serialize};
 use std::{
@@ -16,8 +16,6 @@ use std::{
 pub const ENTRY: usize = 20;
 /// The entry that stands for each message before a queue's first one (`ConsumeQueue.fillPreBlank`).
 pub const FILLER: [u8; ENTRY] = [0, 0, 0, 0, 0, 0, 0, 0, 0x7f, 0xff, 0xff, 0xff, 0, 0, 0, 0, 0, 0, 0, 0];
-/// So many topics that vanish at once, if they are most of all, look like lost files.
-const MANY: usize = 3;
 /// The most topics that a finding names.
 const NAMED: usize = 5;
 
@@ -91,9 +89,10 @@ pub struct Difference {
 }
 
 impl Difference {
-    /// Returns whether the master's queue would drop all messages of the member's.
-    fn drops_messages(&self) -> bool {
-        self.master == Span::default() && self.own.places.is_some()
+    /// Returns the place of the member's first message, if the master's queue is missing or has begun anew behind it.
+    fn first_dropped(&self) -> Option<u64> {
+        let (first, _) = self.own.places?;
+        (self.master.offsets.start == 0 && self.master.places.is_none_or(|(origin, _)| first < origin)).then_some(first)
     }
 
     /// Returns whether a stopped member takes its master's queue. `may_lag`: its broker still builds the last entries.
@@ -152,17 +151,18 @@ pub fn renumbered(slave: &Survey, master: &Survey) -> BTreeSet<String> {
 pub struct Tables {
     pub topics: BTreeSet<String>,
     pub offsets: Offsets,
+    /// Topic → the part of the log in which its messages were deleted ([`super::census`]). An older agent names none.
+    #[serde(default)]
+    pub deleted: BTreeMap<String, Range<u64>>,
 }
 
-/// Doubts the deletions that look like lost files: the master still has the topic, and has offsets in its queue or has
-/// lost most of the member's `topics` at once. A deletion takes the offsets too (`deleteTopicInBroker`, 5.x).
-pub fn doubt(all: &mut [Difference], master: &Tables, topics: usize) {
-    let is_suspect = |it: &Difference| it.drops_messages() && master.topics.contains(&it.topic);
-    let suspects = all.iter().filter(|it| is_suspect(it)).map(|it| &it.topic).collect::<BTreeSet<_>>().len();
-    let read: BTreeSet<_> =
-        queues(&master.offsets).filter(|it| it.3 > 0).map(|(topic, _, queue, _)| (topic, queue)).collect();
-    for it in all.iter_mut().filter(|it| is_suspect(it)) {
-        if suspects >= MANY && 2 * suspects > topics || read.contains(&(&it.topic, it.queue)) {
+/// Doubts each deletion without proof. A topic was deleted if the master has neither its entry nor a queue, or if the
+/// master's agent has seen that.
+pub fn doubt(all: &mut [Difference], master: &Tables) {
+    for it in all {
+        let is_gone = it.kind == Kind::Deleted && !master.topics.contains(&it.topic);
+        let is_proven = |first: u64| master.deleted.get(&it.topic).is_some_and(|part| part.contains(&first));
+        if !is_gone && it.first_dropped().is_some_and(|first| !is_proven(first)) {
             it.kind = Kind::InDoubt;
         }
     }
@@ -251,20 +251,17 @@ mod tests {
     }
 
     #[test]
-    fn lost_queue_files_are_no_deletion() {
-        let judged = |topics: &[&str], is_listed: bool, offset| {
-            let own: Survey =
-                topics.iter().map(|it| (it.to_string(), [(0, span(0..9, Some((0, 80))))].into())).collect();
-            let (mut all, offsets) =
-                (differences(&own, &Survey::new()), [("A@g".to_owned(), [(0, offset)].into())].into());
-            doubt(
-                &mut all,
-                &Tables { topics: own.keys().filter(|_| is_listed).cloned().collect(), offsets },
-                own.len(),
-            );
+    fn a_queue_goes_only_with_proof_of_its_deletion() {
+        let survey = |span| Survey::from([("T".to_owned(), [(0, span)].into())]);
+        let judged = |master: &Span, is_listed: bool, deleted: Range<u64>| {
+            let mut all = differences(&survey(span(0..9, Some((10, 80)))), &survey(master.clone()));
+            let topics = is_listed.then(|| "T".to_owned()).into_iter().collect();
+            doubt(&mut all, &Tables { topics, deleted: [("T".to_owned(), deleted)].into(), ..Tables::default() });
             all[0].kind
         };
-        assert_eq!([judged(&["A"], true, 0), judged(&["A", "B", "C"], false, 5)], [Kind::Deleted; 2]);
-        assert_eq!([judged(&["A"], true, 5), judged(&["A", "B", "C"], true, 0)], [Kind::InDoubt; 2]);
+        let (none, refilled) = (Span::default(), span(0..2, Some((90, 95))));
+        assert_eq!([judged(&none, true, 0..90), judged(&none, false, 0..0)], [Kind::Deleted; 2]);
+        assert_eq!([judged(&none, true, 0..0), judged(&refilled, true, 85..90)], [Kind::InDoubt; 2]);
+        assert_eq!(judged(&refilled, true, 0..90), Kind::Misnumbered);
     }
 }

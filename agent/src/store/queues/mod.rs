@@ -1,6 +1,7 @@
 //! The consume queues of a store. Each is a folder `consumequeue/TOPIC/ID` with files like those of a commit log. Call
 //! everything here as the store's account.
 
+pub mod census;
 mod replacement;
 #[cfg(test)]
 #[allow(clippy::unwrap_used)]

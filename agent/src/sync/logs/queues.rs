@@ -10,18 +10,25 @@ use crate::{
     store::{
         commit_log::{LocalLog, LogError},
         delivered,
-        queues::{self, Queue},
+        queues::{self, Queue, census},
     },
     sync::LinkError,
 };
 use bytes::{Buf, Bytes};
 use rocketmq_agent_domain::{
-    admission::queues::{Difference, ENTRY, Survey, Tables, are_plain, differences, doubt, renumbered},
+    admission::{
+        census::Census,
+        queues::{Difference, ENTRY, Survey, Tables, are_plain, differences, doubt, renumbered},
+    },
     desired::Instance,
     vocabulary::{HostName, chain},
 };
 use serde::{Deserialize, Serialize, de::DeserializeOwned};
-use std::{collections::BTreeSet, ops::Range, path::Path};
+use std::{
+    collections::{BTreeMap, BTreeSet},
+    ops::Range,
+    path::Path,
+};
 
 /// The most topics and entries in one answer.
 const TOPICS: usize = 100;
@@ -61,6 +68,9 @@ impl Logs {
             .ok_or_else(|| failed(text!("it has no store", "它没有存储")))?;
         let dispatched = if matches!(query, Query::Topics(_)) { self.dispatched(&member).await } else { None };
         let is_plain = member.broker.as_ref().is_some_and(|it| are_plain(&it.config));
+        let census = if matches!(query, Query::Tables(_)) { census::note(&member.launch).read() } else { Ok(None) };
+        // A census that cannot be read proves no deletion.
+        let census = census.ok().flatten();
         let _turn = self.turn.lock().await;
         let answer = log.with(move |files| {
             Ok(match query {
@@ -77,7 +87,7 @@ impl Logs {
                 Query::Survey(topics, window) => {
                     json(&queues::survey(&store.root, &topics[..topics.len().min(TOPICS)], &window)?)
                 }
-                Query::Tables(topics) => json(&tables(&store.root, topics)?),
+                Query::Tables(topics) => json(&tables(&store.root, topics, census.as_ref())?),
                 Query::Entries(topic, queue, range) => {
                     let (first, entries) = Queue::open(&store.root, &topic, queue)?.entries(range, ENTRIES)?;
                     [&first.to_be_bytes()[..], &entries].concat()
@@ -92,16 +102,21 @@ impl Logs {
     }
 }
 
-fn tables(store: &Path, mut topics: BTreeSet<String>) -> Result<Tables, LogError> {
+fn tables(store: &Path, mut topics: BTreeSet<String>, census: Option<&Census>) -> Result<Tables, LogError> {
     let mut offsets =
         delivered::consumed(store, None).map_err(|error| LogError::read(store, std::io::Error::other(error)))?;
     offsets.retain(|entry, _| entry.split_once('@').is_some_and(|(topic, _)| topics.contains(topic)));
+    let mut deleted = BTreeMap::new();
+    for topic in &topics {
+        let origins = census::origins(store, topic)?;
+        deleted.extend(census.and_then(|it| it.deleted(topic, &origins)).map(|part| (topic.clone(), part)));
+    }
     // A table that cannot be read is no deletion.
     let table = untrusted::read(&store.join("config/topics.json"), LONGEST)
         .ok()
         .and_then(|text| remoting::topics_of(&text).ok());
     topics.retain(|topic| table.as_ref().is_none_or(|all| all.contains_key(topic)));
-    Ok(Tables { topics, offsets })
+    Ok(Tables { topics, offsets, deleted })
 }
 
 /// The result of a comparison of queues.
@@ -150,7 +165,7 @@ impl RemoteLog {
         let Some(window) = own_start.map(|own| own.max(start)..end).filter(|it| !it.is_empty()) else {
             return Ok(None);
         };
-        let (count, mut found) = (own_topics.len(), QueueComparison::default());
+        let mut found = QueueComparison::default();
         topics.extend(own_topics);
         for page in Vec::from_iter(topics).chunks(TOPICS).map(<[String]>::to_vec) {
             let master: Survey = self.query(Query::Survey(page.clone(), window.clone())).await?;
@@ -162,7 +177,7 @@ impl RemoteLog {
         if !found.differences.is_empty() {
             found.tables =
                 self.query(Query::Tables(found.differences.iter().map(|it| it.topic.clone()).collect())).await?;
-            doubt(&mut found.differences, &found.tables, count);
+            doubt(&mut found.differences, &found.tables);
         }
         Ok(Some(found))
     }

@@ -1,0 +1,119 @@
+//! Tells a deleted topic from lost queue files. In: which queues a store has, each time that changes. Out: the part of
+//! the log in which a message without a queue was deleted on purpose. Pure.
+//!
+//! A running broker has its queues in memory, and drops one only for `deleteTopic`. So a queue that one process had and
+//! then lacks was deleted. One that vanishes between two processes may be lost.
+
+use crate::vocabulary::Timestamp;
+use serde::{Deserialize, Serialize};
+use std::{collections::BTreeMap, ops::Range};
+
+/// For each queue of a topic, where its message with offset 0 lies in the log; 0 if the queue does not say.
+pub type Origins = Vec<u64>;
+
+/// The queues of one store, as its agent last saw them under a running broker.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Census {
+    /// When that process started.
+    pub process: Timestamp,
+    /// Where the log ended at the first and at the last count under it.
+    log: Range<u64>,
+    /// Topic → the number of its queues.
+    pub topics: BTreeMap<String, usize>,
+    /// Topic → from where on all its messages are known to have had a queue, unless that is `log.start`.
+    floors: BTreeMap<String, u64>,
+}
+
+impl Census {
+    /// Returns the first count under a process, whose log has this `end`. The first census of a store trusts what it finds.
+    pub fn begin(before: Option<&Self>, process: Timestamp, found: &BTreeMap<String, Origins>, end: u64) -> Self {
+        let floor = |topic: &str, origins: &Origins| match before {
+            Some(before) if before.has_seen(topic, origins) => before.floor(topic),
+            Some(_) => origins.iter().copied().min().unwrap_or(end),
+            None => 0,
+        };
+        Self {
+            process,
+            log: end..end,
+            topics: found.iter().map(|(topic, origins)| (topic.clone(), origins.len())).collect(),
+            floors: found.iter().map(|(topic, origins)| (topic.clone(), floor(topic, origins))).collect(),
+        }
+    }
+
+    /// Takes in a later count under the same process.
+    pub fn renew(&mut self, topics: BTreeMap<String, usize>, end: u64) {
+        (self.topics, self.log.end) = (topics, end);
+    }
+
+    /// Returns the part of the log in which a topic's messages were deleted, if its queues have these origins now.
+    pub fn deleted(&self, topic: &str, origins: &Origins) -> Option<Range<u64>> {
+        // A deletion takes all queues of a topic, so none is older.
+        let part = self.floor(topic)..origins.iter().copied().fold(self.log.end, u64::min);
+        (self.has_seen(topic, origins) && !part.is_empty()).then_some(part)
+    }
+
+    fn floor(&self, topic: &str) -> u64 {
+        self.floors.get(topic).copied().unwrap_or(self.log.start)
+    }
+
+    /// Returns whether every queue of the last count is still there, and has not begun anew.
+    fn has_seen(&self, topic: &str, origins: &Origins) -> bool {
+        let counted = origins.iter().filter(|origin| **origin < self.log.end).count();
+        counted >= self.topics.get(topic).copied().unwrap_or_default() && (counted > 0 || origins.is_empty())
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    /// The place of a message that only the slave's queue has.
+    const OLD: u64 = 100;
+
+    fn start(before: Option<&Census>, origins: &[u64], end: u64) -> Census {
+        let found = (!origins.is_empty()).then(|| ("T".to_owned(), origins.to_vec()));
+        Census::begin(before, Timestamp(end), &found.into_iter().collect(), end)
+    }
+
+    fn counted(mut census: Census, queues: usize, end: u64) -> Census {
+        census.renew((queues > 0).then(|| ("T".to_owned(), queues)).into_iter().collect(), end);
+        census
+    }
+
+    fn proves(census: &Census, origins: &[u64]) -> bool {
+        census.deleted("T", &origins.to_vec()).is_some_and(|part| part.contains(&OLD))
+    }
+
+    #[test]
+    fn a_queue_that_one_process_had_and_then_lacks_was_deleted() {
+        let restarted = start(Some(&start(None, &[OLD], 200)), &[OLD], 300);
+        assert!(proves(&counted(restarted.clone(), 0, 400), &[]));
+        assert!(proves(&counted(restarted, 1, 400), &[350]), "it was refilled");
+        assert!(proves(&counted(start(None, &[], 50), 1, 400), &[350]), "all between two counts");
+    }
+
+    #[test]
+    fn a_queue_that_vanishes_under_a_stopped_broker_may_be_lost() {
+        for before in [start(None, &[OLD], 200), start(None, &[], 50)] {
+            assert!(!proves(&before, &[]), "it is still stopped");
+            let after = start(Some(&before), &[], 300);
+            assert!(!proves(&after, &[]) && !proves(&counted(after, 1, 400), &[350]));
+            let late = start(Some(&before), &[350], 400);
+            assert!(!proves(&late, &[350]) && !proves(&start(Some(&late), &[350], 500), &[350]));
+        }
+    }
+
+    #[test]
+    fn one_lost_queue_of_several_is_no_deletion() {
+        let before = start(None, &[OLD, 150], 200);
+        for origins in [&[150][..], &[350, 150]] {
+            assert!(!proves(&before, origins) && !proves(&start(Some(&before), origins, 400), origins));
+        }
+    }
+
+    #[test]
+    fn the_proof_for_a_refilled_topic_survives_a_restart() {
+        let refilled = counted(start(None, &[OLD], 200), 1, 400);
+        assert!(proves(&start(Some(&refilled), &[350, 450], 500), &[350, 450]));
+    }
+}

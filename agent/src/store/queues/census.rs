@@ -1,0 +1,54 @@
+//! Counts the queues of a store for `rocketmq_agent_domain::admission::census`.
+
+use super::{FOLDER, Queue, ids, topics};
+use crate::store::{commit_log::LogError, notes::Note};
+use rocketmq_agent_domain::{
+    admission::census::{Census, Origins},
+    desired::launch::Launch,
+    vocabulary::Timestamp,
+};
+use std::{
+    collections::BTreeMap,
+    fs,
+    hash::{DefaultHasher, Hash, Hasher},
+    path::Path,
+    time::SystemTime,
+};
+
+pub fn note(launch: &Launch) -> Note<Census> {
+    Note::new(&launch.directory, "census")
+}
+
+fn modified(path: &Path) -> Result<SystemTime, LogError> {
+    fs::symlink_metadata(path).and_then(|it| it.modified()).map_err(|error| LogError::read(path, error))
+}
+
+/// Returns when the last broker started on a store. Each start writes the lock before the broker answers
+/// (`DefaultMessageStore.start`, 4.7.0-5.5.0).
+///
+/// # Errors
+/// A file or folder cannot be read, as in the next functions.
+pub fn process(store: &Path) -> Result<Timestamp, LogError> {
+    modified(&store.join("lock")).map(Timestamp::from)
+}
+
+/// Returns a number that changes when a queue comes or goes.
+pub fn fingerprint(store: &Path) -> Result<u64, LogError> {
+    let mut hasher = DefaultHasher::new();
+    super::stamp(store).hash(&mut hasher);
+    for topic in topics(store)? {
+        modified(&store.join(FOLDER).join(topic))?.hash(&mut hasher);
+    }
+    Ok(hasher.finish())
+}
+
+/// Returns the number of queues of each topic that has some.
+pub fn counts(store: &Path) -> Result<BTreeMap<String, usize>, LogError> {
+    let all = topics(store)?.into_iter().map(|topic| ids(store, &topic).map(|ids| (topic, ids.len())));
+    all.filter(|it| !matches!(it, Ok((_, 0)))).collect()
+}
+
+pub fn origins(store: &Path, topic: &str) -> Result<Origins, LogError> {
+    let origin = |queue| Ok(Queue::open(store, topic, queue)?.entry(0)?.message().map_or(0, |place| place.start));
+    ids(store, topic)?.into_iter().map(origin).collect()
+}
