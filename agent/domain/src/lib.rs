@@ -37,6 +37,8 @@ pub mod runtime;
 
 pub mod admission;
 
+pub mod rewind;
+
 pub mod resend;
 
 pub mod scrub;

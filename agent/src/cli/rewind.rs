@@ -3,14 +3,19 @@
 use super::{audited::Audited, exit_code, language::say, operation::Planned};
 use crate::{
     config::{inventory::Inventory, settings::Settings},
-    converge::rewind::reset,
+    converge::resets,
     host::clock,
     rocketmq::unread,
     store::rewind,
 };
 use anyhow::Context;
-use rocketmq_agent_domain::vocabulary::InstanceName;
+use rocketmq_agent_domain::{desired::launch::Launch, language::Text, rewind::Method, vocabulary::InstanceName};
 use std::process::ExitCode;
+
+const STAY: Text = Text::fixed(
+    "the consumers stay: messages that they have skipped are never delivered",
+    "消费者保持不变：它们跳过的消息不会再投递",
+);
 
 #[derive(Debug, clap::Args)]
 pub(super) struct Rewind {
@@ -23,11 +28,28 @@ pub(super) struct Rewind {
 }
 
 impl Rewind {
+    /// Gives up the notes that cannot be read.
+    fn discard(&self, settings: &Settings, launch: &Launch) -> anyhow::Result<ExitCode> {
+        say(STAY)?;
+        if let Some(code) = self.how.ends_here()? {
+            return Ok(code);
+        }
+        Audited::begins(settings, "rewind --dismiss", self.instance.to_string(), &self.how.message);
+        rewind::discard_unreadable(launch)?;
+        Ok(exit_code::code(exit_code::OK))
+    }
+
     pub(super) async fn run(self, settings: Settings) -> anyhow::Result<ExitCode> {
         let (name, inventory) = (&self.instance, Inventory::applied(&settings)?);
         let found = inventory.as_ref().and_then(|all| Some((&all.cluster, all.desired.instance(name)?)));
         let (cluster, instance) =
             found.with_context(|| text!("this host has no instance {name}", "这台主机没有实例 {name}"))?;
+        if self.dismiss
+            && let Some(cause) = rewind::unreadable(&instance.launch)
+        {
+            say(cause.what)?;
+            return self.discard(&settings, &instance.launch);
+        }
         let note = rewind::held(&instance.launch);
         let Some((held, broker)) = note.read()?.zip(instance.broker.as_ref()) else {
             say(text!(
@@ -38,8 +60,7 @@ impl Rewind {
         };
         let master = unread::master(&broker.group, &cluster.topology, &cluster.placement).await?;
         let (all, time) = (held.resets(&master.consumer_offsets().await?), clock::in_words(held.at));
-        let groups = || all.chunk_by(|one, other| one.0.entry() == other.0.entry());
-        for queues in groups() {
+        for queues in all.chunk_by(|one, other| one.0.entry() == other.0.entry()) {
             let (group, topic, count) =
                 (&queues[0].0.group, &queues[0].0.topic, queues.iter().map(|it| it.1).sum::<u64>());
             say(text!(
@@ -48,10 +69,7 @@ impl Rewind {
             ))?;
         }
         say(match self.dismiss {
-            true => text!(
-                "the consumers stay: messages that they have skipped are never delivered",
-                "消费者保持不变：它们跳过的消息不会再投递"
-            ),
+            true => STAY,
             false => text!(
                 "the consumers go back, and get all of these messages again",
                 "消费者会退回，并再次收到所有这些消息"
@@ -66,9 +84,9 @@ impl Rewind {
             name.to_string(),
             &self.how.message,
         );
-        let resets_itself = master.config().await?.get("useServerSideResetOffset").is_some_and(|it| it == "true");
-        for queues in groups().filter(|_| !self.dismiss) {
-            reset(&master, resets_itself, &Vec::from_iter(queues.iter().map(|it| it.0.clone())), held.at).await?;
+        if !self.dismiss {
+            let (method, all) = (Method::of(&master.config().await?), Vec::from_iter(all.into_iter().map(|it| it.0)));
+            resets::make(&master, method, &all, held.at, &mut Vec::new()).await?;
         }
         note.remove()?;
         Ok(exit_code::code(exit_code::OK))

@@ -7,19 +7,18 @@ pub mod agreement;
 mod broker;
 mod census;
 pub mod election;
-mod epochs;
 pub mod fences;
 mod lease;
 pub mod metadata;
 mod namesrvs;
 mod numbering;
-mod pins;
 mod queues;
 mod registration;
 mod resend;
 mod reserve;
+pub mod resets;
 mod retention;
-pub mod rewind;
+mod rewind;
 mod timers;
 mod wake_up;
 
@@ -121,6 +120,25 @@ struct Jvm {
 impl Jvm {
     async fn round(&mut self) -> Option<Arc<Goal>> {
         self.inputs.round(&self.client).await
+    }
+
+    /// Reads from what the probe found, if this process is a broker.
+    fn fact<T>(&self, read: impl FnOnce(&BrokerFacts) -> Option<T>) -> Option<T> {
+        match &self.inputs.services.borrow().get(&self.name).filter(|service| service.pid == self.pid)?.facts {
+            ServiceFacts::Broker(facts) => read(facts),
+            _ => None,
+        }
+    }
+
+    /// Reads from the loop's last report of this process.
+    fn report<T>(&self, read: impl FnOnce(&InstanceReport) -> T) -> Option<T> {
+        self.inputs
+            .report
+            .borrow()
+            .iter()
+            .flat_map(|host| &host.instances)
+            .find(|it| it.pid == Some(self.pid))
+            .map(read)
     }
 
     /// Returns what the probe found, if this process is a broker.

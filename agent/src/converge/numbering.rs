@@ -43,7 +43,7 @@ async fn order(jvm: &Jvm, master: &Instance) -> anyhow::Result<()> {
     let book = jvm.inputs.book.as_ref().filter(|it| it.has_trust());
     let broker = master.broker.as_ref().filter(|it| are_plain(&it.config) && !it.has_tables_in_rocksdb());
     let (Some(book), Some(broker), Some(store)) = (book, broker, &master.launch.store) else { return Ok(()) };
-    let (log, mut ceilings) = (LocalLog::new(store.commit_log.clone(), account), offsets::own(&store.root, account)?);
+    let (log, ceilings) = (LocalLog::new(store.commit_log.clone(), account), offsets::own(&store.root, account)?);
     let read: BTreeSet<_> = queues(&ceilings).filter(|it| is_group_of_users(it.1)).map(|it| it.0.to_owned()).collect();
     let (read, mut topics) = (Vec::from_iter(read), BTreeSet::new());
     for partner in broker.partners.iter().filter(|_| !read.is_empty()) {
@@ -57,9 +57,8 @@ async fn order(jvm: &Jvm, master: &Instance) -> anyhow::Result<()> {
         return Ok(());
     }
     warn!(instance = %name, "{name}: its slave has other queues of {topics:?}, so their consumers go back to its own offsets");
-    ceilings.retain(|entry, _| entry.split_once('@').is_some_and(|(topic, _)| topics.contains(topic)));
     let end = log.extent().await?.end;
-    Ok(rewind::order(&master.launch.directory, Rewind { ceilings, is_unfenced: true, ..Rewind::to(end, at) })?)
+    Ok(rewind::order(&master.launch.directory, Rewind::of_renumbered(&topics, ceilings, end, at))?)
 }
 
 /// Adds the topics that differ to `found`, which keeps them after an error.

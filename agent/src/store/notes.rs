@@ -63,7 +63,10 @@ impl<T: Serialize + DeserializeOwned> Note<T> {
     /// # Errors
     /// The note cannot be read, or is damaged.
     pub fn read(&self) -> Result<Option<T>, StoreError> {
-        let Some(bytes) = files::read(&self.path)? else { return Ok(None) };
+        // A process without a free descriptor cannot open a missing file either.
+        let is_missing = || matches!(self.path.try_exists(), Ok(false));
+        let bytes = files::read(&self.path).or_else(|error| if is_missing() { Ok(None) } else { Err(error) })?;
+        let Some(bytes) = bytes else { return Ok(None) };
         serde_json::from_slice(&bytes).map_err(|source| StoreError::Damaged { path: self.path.clone(), source })
     }
 

@@ -112,7 +112,7 @@ pub async fn carry(
 /// within a minute, and a rewind lasts longer than that.
 pub fn has_other_branch(folder: &Path) -> bool {
     let is_open = branches::note(folder).read().map_or(true, |all| all.is_some_and(|all| all.is_open()));
-    is_open || rewind::read(folder).is_some_and(|order| order.is_applied)
+    is_open || rewind::read(folder).map_or(true, |order| order.is_some_and(|it| it.is_applied))
 }
 
 /// Returns the furthest offsets that any slave has, and a slave that answered.

@@ -194,7 +194,9 @@ impl Logs {
             forks,
             promoted_at: mark::promoted_at(&member.launch),
             clock: Some(clock::now()),
-            rewind: rewind::read(&member.launch.directory).and_then(|order| order.debt()),
+            rewind: rewind::read(&member.launch.directory)
+                .map_err(|error| failed(chain(&error)))?
+                .and_then(|order| order.debt()),
             is_open,
         })
     }

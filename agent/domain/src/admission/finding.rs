@@ -183,6 +183,11 @@ findings! {
         "run `rocketmq-agent rewind {instance}` to move them back, or add `--dismiss` to leave them"
         => "它的日志可能在 {time} 丢了末尾，消费者可能跳过了随后的消息；把它们退回会重复投递至少 {messages} 条消息",
         "运行 `rocketmq-agent rewind {instance}` 把它们退回，或加上 `--dismiss` 保持不变";
+    REWIND_UNKNOWN: "rewind-unknown" [Risk, Alarm],
+        "the agent cannot tell whether its consumers must go back: {why}",
+        "make that file readable. If it is lost, run `rocketmq-agent rewind {instance} --dismiss`; consumers may then skip messages"
+        => "agent 无法确定它的消费者是否必须退回：{why}",
+        "请让这个文件可读。如果它已丢失，运行 `rocketmq-agent rewind {instance} --dismiss`；消费者可能因此跳过消息";
     QUEUES_DIFFER: "queues-differ",
         "its queues of {topics}‹ and {more} more topics› give other messages than its master's",
         "wait: the agent restarts this member to repair them, as soon as the cluster can spare it"

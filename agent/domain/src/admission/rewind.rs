@@ -15,7 +15,10 @@ use crate::{
     vocabulary::{Cause, InstanceName, Timestamp},
 };
 use serde::{Deserialize, Serialize};
-use std::{collections::BTreeMap, time::Duration};
+use std::{
+    collections::{BTreeMap, BTreeSet},
+    time::Duration,
+};
 
 /// Topic and queueId → the offset that the queue's first message behind the fork has or will have.
 pub type QueueForks = BTreeMap<(String, u32), i64>;
@@ -93,7 +96,7 @@ pub struct Reset {
 }
 
 impl Reset {
-    fn offset_in(&self, table: &Offsets) -> Option<i64> {
+    pub(crate) fn offset_in(&self, table: &Offsets) -> Option<i64> {
         table.get(&self.entry())?.get(&self.queue).copied()
     }
 
@@ -134,6 +137,13 @@ impl Rewind {
     /// Returns the order of a former slave, which has not copied the offsets of the youngest groups and queues.
     pub fn of_new_master(fork: u64, at: Timestamp) -> Self {
         Self { may_lack_groups: true, ..Self::to(fork, at) }
+    }
+
+    /// Returns the order of a starting master, whose slave has other queues of these topics. Consumers that have read
+    /// there go back to the master's `own` offsets.
+    pub fn of_renumbered(topics: &BTreeSet<String>, mut own: Offsets, end: u64, at: Timestamp) -> Self {
+        own.retain(|entry, _| entry.split_once('@').is_some_and(|(topic, _)| topics.contains(topic)));
+        Self { ceilings: own, is_unfenced: true, ..Self::to(end, at) }
     }
 
     /// Returns whether the master must refuse sends for this order.

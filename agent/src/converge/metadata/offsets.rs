@@ -4,7 +4,7 @@
 
 use super::{TIMEOUT, master};
 use crate::{
-    converge::{Jvm, rewind::is_taken},
+    converge::{Jvm, resets::is_taken},
     rocketmq::remoting::{Broker, RemotingError},
 };
 use rocketmq_agent_domain::{

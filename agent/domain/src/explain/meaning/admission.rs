@@ -76,6 +76,10 @@ meanings! {
         "A master served for more than five minutes after a possible fork of its log, before an agent could move its consumers back." => "主节点的日志可能分叉之后，在 agent 能退回消费者之前，它已经服务了五分钟以上。",
         "Consumers may have skipped the first messages after the fork. A rewind delivers all that they have read since again." => "消费者可能跳过了分叉之后最初的消息。退回会把它们此后读过的全部消息再投递一次。",
         "Run `rocketmq-agent rewind INSTANCE` on that host before these messages expire. It shows the counts and asks; `--dismiss` leaves the consumers." => "在这些消息过期之前，在那台主机上运行 `rocketmq-agent rewind INSTANCE`。它会显示数量并询问；`--dismiss` 让消费者保持不变。";
+    "rewind-unknown":
+        "The agent cannot read the file in which it notes that a master's consumers must go back." => "agent 读不了它用来记录主节点的消费者必须退回的那个文件。",
+        "Consumers could skip new messages. If the file is rewind.json, the master takes no sends meanwhile." => "消费者可能跳过新消息。如果该文件是 rewind.json，主节点在此期间不接收发送。",
+        "Make the file readable. If it is lost, run `rocketmq-agent rewind GROUP --dismiss` on that host." => "请让这个文件可读。如果它已丢失，请在那台主机上运行 `rocketmq-agent rewind GROUP --dismiss`。";
     "second-master":
         "A broker or a NameServer shows that the group has another master, and no agent says which one is right." => "某个 broker 或 NameServer 表明这个组另有主节点，而没有 agent 说明哪一个是对的。",
         "Two masters would split the messages of the group between them." => "两个主节点会把组的消息分开。",

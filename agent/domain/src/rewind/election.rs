@@ -1,0 +1,61 @@
+//! Orders the consumers of a newly elected master back to where it began. Its predecessor may have delivered messages
+//! that no other member got. A note has the last epoch that needs no order, so an agent that was away catches up.
+
+use super::{Flow, Halt, Pass, Request, attempt};
+use crate::admission::{
+    elected::{Epoch, fork_since},
+    rewind::Rewind,
+};
+use std::time::Duration;
+
+/// After this time, a note that cannot be read counts as that of an unknown epoch. The last election then gets its order.
+const UNREADABLE: Duration = Duration::from_secs(10);
+
+#[derive(Debug, Clone, Default)]
+pub(super) struct Memory {
+    /// The content of the note, once it was read or written. Nothing else writes it.
+    note: Option<Epoch>,
+    unreadable_since: Option<Duration>,
+}
+
+impl Pass<'_> {
+    pub(super) fn review(&mut self, memory: &mut Memory, epochs: &[Epoch], has_master_id: bool) -> Flow<()> {
+        let Some(last) = epochs.last() else { return Ok(()) };
+        let noted = self.noted_epoch(memory)?;
+        // The log of a member that the probe has not heard counts as it did before.
+        let log = self.facts.log.clone().unwrap_or(0..if noted == Some(Epoch::OPEN) { 0 } else { u64::MAX });
+        let next = last.note(has_master_id, log.end);
+        if noted == Some(next) {
+            return Ok(());
+        }
+        if let Some(fork) = noted.and_then(|noted| fork_since(noted, epochs)) {
+            match ask!(self, Request::Leader, Leader)?.owes_rewind(has_master_id) {
+                Some(true) => self.order(fork.max(log.start))?,
+                Some(false) => {}
+                None => return Ok(()),
+            }
+        }
+        self.perform(Request::WriteEpoch(next))?;
+        memory.note = Some(next);
+        Ok(())
+    }
+
+    fn noted_epoch(&mut self, memory: &mut Memory) -> Flow<Option<Epoch>> {
+        if memory.note.is_none() {
+            let Some(note) = attempt(ask!(self, Request::ReadEpoch, Epoch))? else {
+                let is_lost = self.facts.now >= *memory.unreadable_since.get_or_insert(self.facts.now) + UNREADABLE;
+                return if is_lost { Ok(Some(Epoch::default())) } else { Err(Halt::Failure) };
+            };
+            memory.note = note;
+        }
+        Ok(memory.note)
+    }
+
+    /// The master takes sends already, so a fence would only make some fail.
+    fn order(&mut self, fork: u64) -> Flow<()> {
+        // This agent may have been away since the election.
+        let (first, now) = (ask!(self, Request::FirstTime(fork), Time)?, self.facts.clock);
+        let order = Rewind::of_new_master(fork, first.map_or(now, |first| first.min(now)));
+        self.perform(Request::AddOrder(Rewind { is_unfenced: true, ..order })).map(drop)
+    }
+}
