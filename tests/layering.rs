@@ -210,3 +210,11 @@ fn rooms_with(texts: &[&str]) -> Vec<String> {
     }
     Vec::from_iter(rooms)
 }
+
+#[test]
+fn the_page_on_architecture_names_every_task() {
+    let page = fs::read_to_string(root().join("docs/internals/architecture.md")).unwrap();
+    rocketmq_agent::tasks::table::ALL
+        .iter()
+        .for_each(|it| assert!(page.contains(&format!("`{}`", it.name)), "{}", it.name));
+}

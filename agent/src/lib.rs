@@ -10,6 +10,8 @@ extern crate rocketmq_agent_domain;
 
 pub mod host;
 
+pub mod tasks;
+
 pub mod events;
 
 pub mod config;

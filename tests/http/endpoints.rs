@@ -223,6 +223,7 @@ async fn texts_are_english_strings_unless_both_languages_are_asked_for() {
 async fn openapi_describes_exactly_the_fields_that_are_served() {
     let mut report = troubled("vm1");
     report.instances[1].reasons[0].values.insert("port".to_owned(), "10911".into());
+    report.config.task_failures = report.instances[1].reasons.clone();
     report.config.notify_failures = report.instances[1].reasons.clone();
     report.instances[1].backlogs = report.instances[2].backlogs.clone();
     report.instances[1].resynced_at = Some(Timestamp(1));

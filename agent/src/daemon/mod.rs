@@ -50,6 +50,7 @@ use crate::{
     store::{copies, elected, master_tables},
     supervise::{self, Backend, Supervisor, systemd},
     sync::{Cuts, Joins, RemoteReports},
+    tasks,
 };
 use rocketmq_agent_domain::{
     health::{report::HostReport, summary},
@@ -296,6 +297,7 @@ impl Daemon {
         }
         self.goal.config.notifies = self.settings.notify_file.exists();
         self.goal.config.notify_failures = self.notifier.failures();
+        self.goal.config.task_failures = tasks::board::findings();
         self.goal.port_problems = self.ports.problems();
         self.goal.certificates = self.certificates.look(&self.settings, &self.goal.desired.instances);
         Ok(true)

@@ -65,6 +65,7 @@ impl Collector for Exposition {
         families.service(report, service)?;
         families.instances(report)?;
         super::backlogs::write(&mut families, report)?;
+        super::tasks::write(&mut families, report)?;
         families.figures(report)
     }
 }
@@ -294,7 +295,7 @@ impl Families<'_> {
     }
 }
 
-fn host_labels(report: &HostReport) -> Labels<'_> {
+pub(super) fn host_labels(report: &HostReport) -> Labels<'_> {
     vec![("cluster", report.cluster.as_str()), ("host", report.host.as_str())]
 }
 
@@ -342,7 +343,7 @@ fn mode(report: &HostReport) -> String {
 }
 
 /// Returns the time in seconds since 1970, as Prometheus counts it.
-fn seconds(at: Timestamp) -> f64 {
+pub(super) fn seconds(at: Timestamp) -> f64 {
     at.0 as f64 / 1000.0
 }
 

@@ -38,6 +38,7 @@ mod reasons;
 mod routes;
 mod server;
 mod snapshot;
+mod tasks;
 mod tls;
 
 use crate::{

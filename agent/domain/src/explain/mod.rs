@@ -156,7 +156,8 @@ fn of_host(host: &HostReport, own: Option<&HostReport>, points: &mut Vec<Point>)
     }
     let failures = host.config.notify_failures.iter();
     points.extend(failures.map(|cause| Point::new(Weight::Notice, Some(&host.host), None, cause, None)));
-    points.extend(host.expiring_certificates().map(|it| Point::new(Weight::Wrong, Some(&host.host), None, &it, None)));
+    let faults = host.expiring_certificates().chain(host.config.task_failures.iter().cloned());
+    points.extend(faults.map(|it| Point::new(Weight::Wrong, Some(&host.host), None, &it, None)));
     for instance in &host.instances {
         of_instance(&host.host, instance, points);
     }

@@ -49,6 +49,7 @@ pub(super) fn remarks(report: &ClusterReport, is_whole: bool) -> Vec<String> {
         let remarks = own.config.remarks.iter();
         lines.extend(remarks.map(|remark| text!("- {host} config: {remark}", "- {host} 配置：{remark}").into()));
         lines.extend(own.config.notify_failures.iter().map(|cause| format!("- {host}: {}", in_words(cause))));
+        lines.extend(own.config.task_failures.iter().map(|cause| format!("! {host}: {}", in_words(cause))));
         lines.extend(own.expiring_certificates().map(|cause| format!("- {host}: {}", in_words(&cause))));
         lines.extend(own.blocked.iter().map(|blocked| {
             let its = if blocked.instance.is_some() { format!("{host} ") } else { String::new() };

@@ -304,6 +304,10 @@ meanings! {
         "The controllers did not say which members of the group are in sync." => "无法向 controller 询问组里谁是同步的。",
         "It is unknown which members could be elected." => "不知道谁可以当选。",
         "Check the controllers: `rocketmq-agent status`." => "查看 controller：`rocketmq-agent status`。";
+    "task-fails":
+        "A background task of the agent has failed several times in a row, or is stuck." => "agent 的一个后台任务已连续多次失败，或者卡住了。",
+        "The brokers and the other tasks go on, but without the protection of this task." => "broker 和其他任务照常运行，但失去了这个任务的保护。",
+        "Remove the cause that the finding names. Report a panic with the archive of `rocketmq-agent support`." => "排除其中指出的原因。如果是崩溃，请附上 `rocketmq-agent support` 的归档来报告。";
     "timer-behind":
         "The master delivers timer messages more than a minute late, or not at all." => "主节点投递定时消息晚了一分钟以上，或者完全不投递。",
         "The messages are stored, but consumers do not get them. Retries of POP consumers wait too." => "消息已经存储，但消费者收不到。POP 消费者的重试也在等待。",

@@ -49,6 +49,11 @@ findings! {
     NOTIFY_FILE: "notify-fails",
         "this host notifies nobody: {why}", "correct the file, then test it with `rocketmq-agent notify`"
         => "这台主机不会通知任何人：{why}", "改正这个文件，然后用 `rocketmq-agent notify` 测试";
+    TASK_FAILS: "task-fails" [Alarm],
+        "the agent's task {task}‹ for {instance}› keeps failing: {why}",
+        "remove that cause; the agent keeps trying. After a panic, run `systemctl restart rocketmq-agent`, which touches no broker"
+        => "agent ‹为 {instance} 运行›的任务 {task} 一直失败：{why}",
+        "请排除这个原因；agent 会继续尝试。如果是崩溃，请运行 `systemctl restart rocketmq-agent`，这不会影响任何 broker";
     DOWN_NAMESRVS: "down",
         "no NameServer answers, so clients find no broker", ""
         => "没有 NameServer 回答，客户端找不到任何 broker", "";
