@@ -18,6 +18,7 @@ use crate::{
     },
     supervise::was_started,
     sync::{AddressBook, PairError, RemoteLog},
+    tasks::{self, Next, Task, table},
 };
 use rocketmq_agent_domain::{
     admission::{Member, enough, finding::LOGS_NOT_COMPARED, running::lead_of_stopped},
@@ -49,7 +50,10 @@ const TAIL: u64 = 64 << 10;
 pub type Differ = BTreeMap<(InstanceName, HostName), Cause>;
 
 /// The state for the members of this host.
-struct Task {
+struct LogComparison {
+    desired: watch::Receiver<Arc<Desired>>,
+    services: watch::Receiver<Services>,
+    rounds: watch::Receiver<()>,
     book: Option<Arc<AddressBook>>,
     account: Option<Account>,
     known: BTreeMap<(InstanceName, HostName), PairState>,
@@ -81,41 +85,41 @@ pub fn spawn(
     account: Option<Account>,
 ) -> watch::Receiver<Differ> {
     let (differ, seen) = watch::channel(Differ::new());
-    let task = Task { book: book.filter(|book| book.has_trust()), account, known: BTreeMap::new(), differ };
-    tokio::spawn(task.run(desired, services, rounds));
+    let (book, known) = (book.filter(|book| book.has_trust()), BTreeMap::new());
+    tasks::spawn(table::AGREEMENT, LogComparison { desired, services, rounds, book, account, known, differ });
     seen
 }
 
-impl Task {
-    async fn run(
-        mut self,
-        desired: watch::Receiver<Arc<Desired>>,
-        services: watch::Receiver<Services>,
-        mut rounds: watch::Receiver<()>,
-    ) {
-        while rounds.changed().await.is_ok() {
-            let (desired, services) = (Arc::clone(&desired.borrow()), services.borrow().clone());
-            let runs = |name: &InstanceName, pid| services.get(name).is_some_and(|service| service.pid == pid);
-            self.known.retain(|(name, _), known| runs(name, known.pid));
-            let known = &self.known;
-            self.differ.send_if_modified(|differ| {
-                let before = differ.len();
-                differ.retain(|pair, _| known.contains_key(pair));
-                differ.len() != before
-            });
-            // Only a store that the agent has taken over has a place for what is found.
-            for instance in desired.instances.iter().filter(|it| !hands::are_off() && was_started(&it.launch)) {
-                if let Some(Service { pid, facts: ServiceFacts::Broker(facts), .. }) =
-                    services.get(&instance.launch.instance)
-                {
-                    for (partner, pair) in instance.launch.partners.iter().zip(&facts.pairs) {
-                        self.look(instance, *pid, partner, facts, pair).await;
-                    }
+impl Task for LogComparison {
+    async fn pass(&mut self) -> anyhow::Result<Next> {
+        let (desired, services) = (Arc::clone(&self.desired.borrow()), self.services.borrow().clone());
+        let runs = |name: &InstanceName, pid| services.get(name).is_some_and(|service| service.pid == pid);
+        self.known.retain(|(name, _), known| runs(name, known.pid));
+        let known = &self.known;
+        self.differ.send_if_modified(|differ| {
+            let before = differ.len();
+            differ.retain(|pair, _| known.contains_key(pair));
+            differ.len() != before
+        });
+        // Only a store that the agent has taken over has a place for what is found.
+        for instance in desired.instances.iter().filter(|it| !hands::are_off() && was_started(&it.launch)) {
+            if let Some(Service { pid, facts: ServiceFacts::Broker(facts), .. }) =
+                services.get(&instance.launch.instance)
+            {
+                for (partner, pair) in instance.launch.partners.iter().zip(&facts.pairs) {
+                    self.look(instance, *pid, partner, facts, pair).await;
                 }
             }
         }
+        Ok(Next::Event)
     }
 
+    async fn event(&mut self) -> Option<()> {
+        self.rounds.changed().await.ok()
+    }
+}
+
+impl LogComparison {
     async fn look(&mut self, instance: &Instance, pid: u32, partner: &HostName, facts: &BrokerFacts, pair: &PairFacts) {
         let (launch, name) = (&instance.launch, &instance.launch.instance);
         let (Some(book), Some(store)) = (&self.book, &launch.store) else { return };

@@ -8,7 +8,7 @@ mod writer;
 
 use self::writer::Writer;
 use super::{
-    Goal, Jvm, TIMEOUT,
+    Goal, Inputs, Jvm, ProcessTask, TIMEOUT,
     fences::{self, BrokerFences, Running},
     lease::News,
     registration, wake_up,
@@ -17,8 +17,8 @@ use crate::{
     host::clock,
     rocketmq::remoting::{Broker, OnlineKey},
     store::{alone, branches},
+    tasks::Next,
 };
-use futures_util::FutureExt;
 use rocketmq_agent_domain::{
     desired::{Instance, send_fence},
     health::{
@@ -31,89 +31,99 @@ use rocketmq_agent_domain::{
     runtime::{Action, Config, Facts, Memory, needs_hosts, plan},
     vocabulary::{Fact, Timestamp},
 };
-use std::{collections::BTreeMap, pin::pin, time::Instant};
+use std::{collections::BTreeMap, time::Instant};
 use tokio::sync::watch;
-use tracing::{debug, info, warn};
+use tracing::{info, warn};
 
-/// `news` is what the controllers say between two rounds, and `acks` what the slaves do.
-pub(super) async fn run(
-    mut jvm: Jvm,
-    fenced: watch::Sender<Running>,
-    mut news: watch::Receiver<News>,
-    mut acks: watch::Receiver<Acks>,
-) {
-    let mut opened = pin!(registration::until_due(jvm.clone()).fuse());
-    let (mut task, mut slave) = (Task::new(jvm.clone(), fenced), wake_up::Slave::default());
-    loop {
-        // Cancel-safe: the start goes on where it was, and a round stays pending.
-        let goal = tokio::select! {
-            Some(broker) = &mut opened => {
-                registration::force(&broker).await;
-                continue;
-            }
-            goal = jvm.round() => goal,
-            Ok(()) = news.changed() => Some(jvm.inputs.goal(&jvm.client)),
-            Ok(()) = acks.changed() => Some(jvm.inputs.goal(&jvm.client)),
-        };
-        let Some(goal) = goal else { return };
-        let found = goal.desired.instance(&jvm.name).zip(jvm.facts());
-        let Some((instance, mut facts)) = found.filter(|_| !goal.waits) else { continue };
-        let News { state, is_unheard } = news.borrow().clone();
-        (task.acks, task.is_unheard) = (*acks.borrow(), is_unheard);
-        if let (Some(members), Some(state)) = (&mut facts.members, state) {
-            members.sync = Some(Fact::Known(state));
-        }
-        slave.converge(&jvm.client, instance, &facts).await;
-        task.converge(&goal, instance, &facts).await;
-    }
+/// What other tasks find between two rounds of the probe.
+#[derive(Debug, Clone, Default, PartialEq, Eq)]
+pub(super) struct Signals {
+    pub controllers: News,
+    pub acks: Acks,
+    /// The port of a starting broker has opened, and it should register now.
+    pub must_register: bool,
 }
 
-struct Task {
-    jvm: Jvm,
+pub(super) struct Fencer {
     began: Instant,
     answered_at: Option<Timestamp>,
     /// How many members it was last seen to wait for.
     waits_for: Option<u32>,
-    acks: Acks,
-    is_unheard: bool,
+    signals: watch::Receiver<Signals>,
+    has_registered: bool,
+    slave: wake_up::Slave,
     memory: Memory,
     writer: Writer,
+    /// Why the last request for a fence or for replication failed. It holds while the writer backs off.
+    refusal: String,
     fenced: watch::Sender<Running>,
 }
 
-impl Task {
-    fn new(jvm: Jvm, fenced: watch::Sender<Running>) -> Self {
-        let writer = Writer::new(jvm.name.clone(), jvm.inputs.changed.clone());
+impl ProcessTask for Fencer {
+    async fn pass(&mut self, jvm: &Jvm, goal: &Goal, instance: &Instance) -> anyhow::Result<Next> {
+        let Signals { controllers, must_register, .. } = self.signals.borrow_and_update().clone();
+        if must_register && !std::mem::replace(&mut self.has_registered, true) {
+            registration::force(&jvm.broker(instance, registration::BY_ITSELF)).await;
+        }
+        let Some(mut facts) = jvm.fact(|it| Some(it.clone())) else { return Ok(Next::Event) };
+        if let (Some(members), Some(state)) = (&mut facts.members, controllers.state) {
+            members.sync = Some(Fact::Known(state));
+        }
+        self.slave.converge(&jvm.client, instance, &facts).await;
+        self.converge(jvm, goal, instance, &facts).await.map(|()| Next::Event)
+    }
+
+    async fn event(&mut self, inputs: &mut Inputs) -> Option<()> {
+        tokio::select! {
+            round = inputs.round() => round,
+            Ok(()) = self.signals.changed() => Some(()),
+        }
+    }
+}
+
+impl Fencer {
+    pub fn new(jvm: &Jvm, fenced: watch::Sender<Running>, signals: watch::Receiver<Signals>) -> Self {
         Self {
-            jvm,
             began: Instant::now(),
             answered_at: None,
             waits_for: None,
-            acks: Acks::default(),
-            is_unheard: false,
+            signals,
+            has_registered: false,
+            slave: wake_up::Slave::default(),
             memory: Memory::default(),
-            writer,
+            writer: Writer::new(jvm.name.clone(), jvm.inputs.changed.clone()),
+            refusal: String::new(),
             fenced,
         }
     }
 
-    async fn converge(&mut self, goal: &Goal, instance: &Instance, broker: &BrokerFacts) {
-        let (Some(expected), desired, launch) = (&instance.broker, &*goal.desired, &instance.launch) else { return };
-        let expected = &mut expected.clone();
-        expected.spare(&self.jvm.inputs.turns.borrow().shutdowns);
-        let asks = needs_hosts(expected, broker, self.acks, goal.config_hosts.len());
-        let hosts = if asks { self.jvm.inputs.peers.others().await } else { BTreeMap::new() };
-        let holds = self.jvm.inputs.turns.borrow().holds.clone();
-        let Fact::Known(config) = &broker.config else {
-            return self.memory.observe_silence(|| fences::for_file(desired, instance, &holds, Process::default()));
+    async fn converge(
+        &mut self,
+        jvm: &Jvm,
+        goal: &Goal,
+        instance: &Instance,
+        broker: &BrokerFacts,
+    ) -> anyhow::Result<()> {
+        let (Some(expected), desired, launch) = (&instance.broker, &*goal.desired, &instance.launch) else {
+            return Ok(());
         };
-        self.memory.recall_keys(|| keys::read(instance, self.jvm.pid));
+        let Signals { controllers: News { is_unheard, .. }, acks, .. } = *self.signals.borrow();
+        let expected = &mut expected.clone();
+        expected.spare(&jvm.inputs.turns.borrow().shutdowns);
+        let asks = needs_hosts(expected, broker, acks, goal.config_hosts.len());
+        let hosts = if asks { jvm.inputs.peers.others().await } else { BTreeMap::new() };
+        let holds = jvm.inputs.turns.borrow().holds.clone();
+        let Fact::Known(config) = &broker.config else {
+            self.memory.observe_silence(|| fences::for_file(desired, instance, &holds, Process::default()));
+            return Ok(());
+        };
+        self.memory.recall_keys(|| keys::read(instance, jvm.pid));
         let note = fences::taken(launch);
         let facts = Facts {
             now: self.began.elapsed(),
             instance,
             expected,
-            pid: self.jvm.pid,
+            pid: jvm.pid,
             broker,
             config,
             fences: fences::facts(desired, instance, &holds, || send_fence::says_so(config)),
@@ -121,8 +131,8 @@ impl Task {
             has_forked: expected.sync && !expected.slaves().is_empty() && branches::is_open(launch),
             hosts: &hosts,
             is_in_minority: asks && may_be_cut_off(&desired.host, &goal.config_hosts, &hosts),
-            is_unheard: self.is_unheard,
-            acknowledging: self.acks.acknowledging,
+            is_unheard,
+            acknowledging: acks.acknowledging,
         };
         if let Some(fencing) = self.memory.observe(&facts) {
             // The report names a fence before the broker shows it.
@@ -131,7 +141,7 @@ impl Task {
             self.fenced.send_if_modified(|all| all.insert(launch.instance.clone(), fenced.clone()) != Some(fenced));
         }
         self.log_replicas(&facts);
-        self.carry_out(&facts).await;
+        self.carry_out(jvm, &facts).await
     }
 
     /// Logs what the broker reports, not what was set: a change may reach it although its answer is lost.
@@ -139,7 +149,7 @@ impl Task {
         let running = durability::policy(facts.expected, facts.config).and(durability::Running::of(facts.config));
         let Some(count) = running.map(|it| it.waits_for) else { return };
         let (key, value) = Step::WaitFor(count).key(facts.config);
-        let (name, in_sync) = (&self.jvm.name, facts.expected.in_sync as u32);
+        let (name, in_sync) = (&facts.instance.launch.instance, facts.expected.in_sync as u32);
         match self.waits_for.replace(count) {
             before if before != Some(count) && count < in_sync => {
                 warn!(instance = %name, "{name}: sends wait for fewer members than the file says ({key} = {value})");
@@ -151,19 +161,16 @@ impl Task {
         }
     }
 
-    async fn carry_out(&mut self, facts: &Facts<'_>) {
-        let (broker, mut fresh) = (self.jvm.broker(facts.instance, TIMEOUT), Config::new());
+    async fn carry_out(&mut self, jvm: &Jvm, facts: &Facts<'_>) -> anyhow::Result<()> {
+        let (broker, mut fresh) = (jvm.broker(facts.instance, TIMEOUT), Config::new());
         // A process that the agent did not start gets fences, and nothing else.
-        let is_foreign = self.jvm.is_reported(|it| it.foreign);
+        let is_foreign = jvm.is_reported(|it| it.foreign);
         let due = |config: &Config| {
             Vec::from_iter(plan(facts, &self.memory, config).into_iter().filter(|it| !is_foreign || it.is_of_fence()))
         };
         let mut actions = due(facts.config);
         if actions.iter().any(Action::needs_fresh_config) {
-            fresh = match broker.config().await {
-                Ok(config) => config,
-                Err(error) => return debug!(instance = %self.jvm.name, "{} stays as it is: {error}", self.jvm.name),
-            };
+            fresh = broker.config().await?;
             actions = due(&fresh);
         }
         let mut failed: Vec<Action> = Vec::new();
@@ -172,19 +179,27 @@ impl Task {
                 continue;
             }
             self.memory.begin(&action, facts.now);
-            let done = self.perform(&action, facts.instance, &broker, &mut fresh).await;
-            if !done.map_err(|error| warn!(instance = %self.jvm.name, "{}: {error:#}", self.jvm.name)).unwrap_or(false)
-            {
-                failed.push(action);
+            match self.perform(&action, facts, &broker, &mut fresh).await {
+                Ok(true) => continue,
+                Ok(false) => {}
+                Err(error) => {
+                    warn!(instance = %jvm.name, "{}: {error:#}", jvm.name);
+                    if guards_sends(&action) {
+                        self.refusal = format!("{error:#}");
+                    }
+                }
             }
+            failed.push(action);
         }
+        anyhow::ensure!(!failed.iter().any(guards_sends), "{}", self.refusal);
+        Ok(())
     }
 
     /// Returns whether the broker has confirmed the action.
     async fn perform(
         &mut self,
         action: &Action,
-        instance: &Instance,
+        &Facts { instance, pid, .. }: &Facts<'_>,
         broker: &Broker,
         config: &mut Config,
     ) -> anyhow::Result<bool> {
@@ -205,9 +220,14 @@ impl Task {
             Action::Replicate(step) => keys.push(step.key(config)),
             Action::FixQuorum(is_fixed) => keys.push((OnlineKey::AllAckInSyncStateSet, (!is_fixed).to_string())),
             Action::SetKeys(all) => keys.extend(all.iter().map(|(key, value)| (key, value.to_owned()))),
-            Action::NoteKeys(all) => keys::write(instance, self.jvm.pid, all)?,
+            Action::NoteKeys(all) => keys::write(instance, pid, all)?,
             Action::Register => return Ok(registration::force(broker).await),
         }
         self.writer.set(broker, config, keys).await
     }
+}
+
+/// A key that a broker does not take waits for a restart, and a missing registration has its own finding.
+fn guards_sends(action: &Action) -> bool {
+    !matches!(action, Action::SetKeys(_) | Action::Register)
 }

@@ -1,20 +1,21 @@
 //! Notes which queues a running broker has, so that its slave can tell a deleted topic from lost files.
 
-use super::{Jvm, TIMEOUT};
+use super::{Goal, Jvm, ProcessTask, TIMEOUT};
 use crate::{
     host::unprivileged,
     rocketmq::remoting::{Broker, RemotingError},
     store::{commit_log::LogError, queues::census, state::StoreError},
+    tasks::Next,
 };
 use anyhow::Context;
-use rocketmq_agent_domain::{
-    admission::{census::Census, queues::are_plain},
-    desired::Instance,
-};
+use rocketmq_agent_domain::{admission::census::Census, desired::Instance};
 use std::{collections::BTreeMap, path::Path, time::Duration};
 
 /// The time limit for a walk over all queues.
 const LONGEST_WALK: Duration = Duration::from_secs(120);
+
+/// A slave warns of what two comparisons in a row find. They are 10 s apart at least, and the second needs the new count.
+const EVERY: Duration = Duration::from_secs(7);
 
 #[derive(Default)]
 pub(super) struct QueueCensus {
@@ -22,53 +23,48 @@ pub(super) struct QueueCensus {
     fingerprint: Option<u64>,
 }
 
-pub(super) async fn run(mut jvm: Jvm) {
-    let mut task = QueueCensus::default();
-    while let Some(goal) = jvm.round().await {
-        if let Some(instance) = goal.desired.instance(&jvm.name)
-            && let Err(error) = task.count(&jvm, instance).await
-        {
-            tracing::warn!(instance = %jvm.name, "{}: its queues are not counted: {error:#}", jvm.name);
+impl ProcessTask for QueueCensus {
+    fn applies(instance: &Instance) -> bool {
+        super::queues::are_compared(instance)
+    }
+
+    async fn pass(&mut self, jvm: &Jvm, _: &Goal, instance: &Instance) -> anyhow::Result<Next> {
+        let store = instance.launch.store.as_ref().filter(|_| jvm.is_reported(|it| it.answers));
+        let Some(store) = store else { return Ok(Next::Event) };
+        let fingerprint = Some(read(jvm, &store.root, census::fingerprint).await?);
+        if fingerprint != self.fingerprint {
+            count(jvm, instance, &store.root).await?;
+            self.fingerprint = fingerprint;
         }
+        Ok(Next::After(EVERY))
     }
 }
 
-impl QueueCensus {
-    async fn count(&mut self, jvm: &Jvm, instance: &Instance) -> anyhow::Result<()> {
-        let (launch, is_plain) = (&instance.launch, instance.broker.as_ref().is_some_and(|it| are_plain(&it.config)));
-        let is_due = is_plain && !launch.partners.is_empty() && jvm.is_reported(|it| it.answers);
-        let Some(store) = launch.store.as_ref().filter(|_| is_due).map(|it| &it.root) else { return Ok(()) };
-        let fingerprint = Some(read(jvm, store, census::fingerprint).await?);
-        if fingerprint == self.fingerprint {
-            return Ok(());
+async fn count(jvm: &Jvm, instance: &Instance, store: &Path) -> anyhow::Result<()> {
+    let (note, process) = (census::note(&instance.launch), read(jvm, store, census::process).await?);
+    let before = match note.read() {
+        // An empty census has seen nothing, and so proves nothing.
+        Err(StoreError::Damaged { .. }) => Some(Census::default()),
+        before => before?,
+    };
+    // The end is asked for last. It then lies behind all origins, and shows that the process still runs.
+    let broker = jvm.broker(instance, TIMEOUT);
+    let next = match before {
+        Some(mut same) if same.process == process => {
+            let mut topics = read(jvm, store, census::counts).await?;
+            keep_open_queues(&broker, &same, &mut topics).await?;
+            same.renew(topics, end(&broker).await?);
+            same
         }
-        let (note, process) = (census::note(launch), read(jvm, store, census::process).await?);
-        let before = match note.read() {
-            // An empty census has seen nothing, and so proves nothing.
-            Err(StoreError::Damaged { .. }) => Some(Census::default()),
-            before => before?,
-        };
-        // The end is asked for last. It then lies behind all origins, and shows that the process still runs.
-        let broker = jvm.broker(instance, TIMEOUT);
-        let next = match before {
-            Some(mut same) if same.process == process => {
-                let mut topics = read(jvm, store, census::counts).await?;
-                keep_open_queues(&broker, &same, &mut topics).await?;
-                same.renew(topics, end(&broker).await?);
-                same
-            }
-            before => {
-                let found = read(jvm, store, |store| {
-                    let topics = census::counts(store)?.into_keys();
-                    topics.map(|topic| census::origins(store, &topic).map(|it| (topic, it))).collect()
-                });
-                Census::begin(before.as_ref(), process, &found.await?, end(&broker).await?)
-            }
-        };
-        note.write(&next)?;
-        self.fingerprint = fingerprint;
-        Ok(())
-    }
+        before => {
+            let found = read(jvm, store, |store| {
+                let topics = census::counts(store)?.into_keys();
+                topics.map(|topic| census::origins(store, &topic).map(|it| (topic, it))).collect()
+            });
+            Census::begin(before.as_ref(), process, &found.await?, end(&broker).await?)
+        }
+    };
+    Ok(note.write(&next)?)
 }
 
 /// Goes on counting the queues that the broker still has in memory: somebody has removed only their files.

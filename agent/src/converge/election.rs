@@ -1,12 +1,13 @@
 //! Has the controllers elect another master.
 
-use super::Jvm;
+use super::{Goal, Jvm, ProcessTask, has_controllers};
 use crate::{
     rocketmq::{
         acl, heir,
         remoting::{Broker, Client, Controller, Replica},
     },
     store::elected,
+    tasks::Next,
 };
 use futures_util::future::join_all;
 use rocketmq_agent_domain::{
@@ -24,8 +25,7 @@ use std::{
     net::SocketAddr,
     time::{Duration, Instant},
 };
-use tokio::time::sleep;
-use tracing::{debug, warn};
+use tracing::warn;
 
 const TIMEOUT: Duration = Duration::from_secs(3);
 /// The pause after each attempt to leave a bad disk.
@@ -97,30 +97,33 @@ impl<'e> Election<'e> {
 }
 
 /// Has another member elected while this master's disk is full or has failed. Its fence would stop the group's sends.
-pub(super) async fn off_bad_disk(mut jvm: Jvm) {
-    while let Some(goal) = jvm.round().await {
+pub(super) struct DiskFailover;
+
+impl ProcessTask for DiskFailover {
+    fn applies(instance: &Instance) -> bool {
+        has_controllers(instance)
+    }
+
+    async fn pass(&mut self, jvm: &Jvm, goal: &Goal, instance: &Instance) -> anyhow::Result<Next> {
         let (name, desired) = (&jvm.name, &goal.desired);
-        let Some(instance) = desired.instance(name).filter(|_| jvm.is_reported(disk::must_hand_over)) else { continue };
-        let Some(mut election) = Election::of(desired, instance) else { continue };
+        let election = Election::of(desired, instance).filter(|_| jvm.is_reported(disk::must_hand_over));
+        let Some(mut election) = election else { return Ok(Next::Event) };
         let hosts = jvm.inputs.peers.others().await;
-        let is_fit = |other: &&Partner| {
+        election.heirs.retain(|other| {
             let mut all = hosts.get(&other.host).and_then(|it| it.known()).into_iter().flat_map(|it| &it.instances);
             !other.is_drained && all.any(|it| it.instance == *name && disk::can_take_over(it))
-        };
-        election.heirs.retain(is_fit);
-        match election.hold(&jvm.client, &desired.controllers).await {
-            Ok(Choice::Nobody) => {}
-            Ok(Choice::Refusal(cause)) => {
-                warn!(instance = %name, "{name}: its disk takes no messages, and {}", cause.what);
-            }
-            Ok(Choice::Heir(heir)) => {
-                warn!(instance = %name, "{name}: its disk takes no messages, so {} is the master now", heir.broker_address);
-            }
-            Err(error) => {
-                warn!(instance = %name, "{name}: its disk takes no messages, and it cannot hand over: {error:#}")
+        });
+        let choice = election.hold(&jvm.client, &desired.controllers).await.inspect_err(|error| {
+            warn!(instance = %name, "{name}: its disk takes no messages, and it cannot hand over: {error:#}");
+        });
+        match choice? {
+            Choice::Nobody => {}
+            Choice::Refusal(cause) => warn!(instance = %name, "{name}: its disk takes no messages, and {}", cause.what),
+            Choice::Heir(next) => {
+                warn!(instance = %name, "{name}: its disk takes no messages, so {} is the master now", next.broker_address);
             }
         }
-        sleep(AGAIN).await;
+        Ok(Next::After(AGAIN))
     }
 }
 
@@ -146,42 +149,54 @@ pub async fn before_shutdown(desired: &Desired, report: &ClusterReport) -> bool 
 }
 
 /// Warns while this master has no fit heir. The controllers would elect one all the same.
-pub(super) async fn watch_heirs(mut jvm: Jvm) {
-    while let Some(goal) = jvm.round().await {
-        let (name, desired, began) = (&jvm.name, &goal.desired, Instant::now());
-        let Some(instance) = desired.instance(name) else { continue };
-        let Some(election) = Election::of(desired, instance) else { continue };
-        let choice = match jvm.is_reported(|it| it.role == Role::Master) {
-            true => election.choose(&jvm.client, &desired.controllers).await.map(|(choice, _)| choice),
-            false => Ok(Choice::Nobody),
-        };
+pub(super) struct CandidateWatch;
+
+impl ProcessTask for CandidateWatch {
+    fn applies(instance: &Instance) -> bool {
+        has_controllers(instance)
+    }
+
+    async fn pass(&mut self, jvm: &Jvm, goal: &Goal, instance: &Instance) -> anyhow::Result<Next> {
+        // Silent controllers have their own finding.
+        let has_leader = jvm.fact(|it| it.members.as_ref()?.sync.as_ref()?.known().map(drop)).is_some();
+        let election = Election::of(&goal.desired, instance).filter(|_| has_leader);
+        let (Some(election), began) = (election, Instant::now()) else { return Ok(Next::Event) };
         let note = elected::unfit_heir(&instance.launch);
-        let noted = choice.and_then(|choice| match choice {
-            Choice::Refusal(cause) => Ok(note.write(&(jvm.pid, cause))?),
-            _ => Ok(note.remove()?),
-        });
-        // Other parts of the agent report silent members and bad disks.
-        noted.unwrap_or_else(|error| debug!(instance = %name, "{name}: its heirs are not judged: {error:#}"));
-        sleep((began.elapsed() * SPARING).clamp(PAUSES[0], PAUSES[1])).await;
+        if jvm.is_reported(|it| it.role == Role::Master)
+            && let (Choice::Refusal(cause), _) = election.choose(&jvm.client, &goal.desired.controllers).await?
+        {
+            note.write(&(jvm.pid, cause))?;
+        } else {
+            note.remove()?;
+        }
+        Ok(Next::After((began.elapsed() * SPARING).clamp(PAUSES[0], PAUSES[1])))
     }
 }
 
 /// Restarts an elected member that ignores the controllers while its group takes no sends.
-pub(super) async fn end_deadlock(mut jvm: Jvm) {
-    let (mut deadlock, began) = (Deadlock::default(), Instant::now());
-    while let Some(goal) = jvm.round().await {
-        let name = &jvm.name;
-        if goal.desired.controllers.is_empty()
-            || !deadlock.lasts(jvm.facts().and_then(|it| it.members).as_ref(), began.elapsed())
-        {
-            continue;
+#[derive(Default)]
+pub(super) struct DeadlockWatch {
+    began: Option<Instant>,
+    deadlock: Deadlock,
+}
+
+impl ProcessTask for DeadlockWatch {
+    fn applies(instance: &Instance) -> bool {
+        has_controllers(instance)
+    }
+
+    async fn pass(&mut self, jvm: &Jvm, _: &Goal, _: &Instance) -> anyhow::Result<Next> {
+        let (name, now) = (&jvm.name, self.began.get_or_insert_with(Instant::now).elapsed());
+        if !self.deadlock.lasts(jvm.fact(|it| it.members.clone()).as_ref(), now) {
+            return Ok(Next::Event);
         }
         let hosts = jvm.inputs.peers.others().await;
         let all = hosts.values().filter_map(Fact::known).flat_map(|host| &host.instances);
         if deadlock::may_restart(all.filter(|it| it.instance == *name).map(|it| it.state)) {
             warn!(instance = %name, "{name}: it ignores the controllers, and its group takes no sends; it restarts");
             jvm.inputs.cuts.restart(name);
-            deadlock = Deadlock::default();
+            self.deadlock = Deadlock::default();
         }
+        Ok(Next::Event)
     }
 }

@@ -1,10 +1,11 @@
 //! Watches the slaves of an elected master, and asks the controllers when one is gone. A round of the probe takes too long
 //! for that while hosts are silent. The loop ends a master whose lease runs out: `rocketmq_agent_domain::health::lease`.
 
-use super::{Goal, Jvm};
+use super::{Goal, Inputs, Jvm, ProcessTask, broker::Signals, has_controllers};
 use crate::{
     rocketmq::remoting::Controller,
     supervise::sockets::{Socket, Sockets},
+    tasks::Next,
 };
 use futures_util::{StreamExt, stream::FuturesUnordered};
 use rocketmq_agent_domain::{
@@ -17,7 +18,7 @@ use rocketmq_agent_domain::{
     vocabulary::Role,
 };
 use std::time::{Duration, Instant};
-use tokio::{sync::watch, time::sleep};
+use tokio::sync::watch;
 
 const EVERY: Duration = Duration::from_millis(500);
 const TIMEOUT: Duration = Duration::from_millis(1500);
@@ -30,44 +31,79 @@ pub(super) struct News {
     pub is_unheard: bool,
 }
 
-pub(super) async fn run(mut jvm: Jvm, news: watch::Sender<News>) {
-    let (mut lease, began, mut slaves) = (None, Instant::now(), Vec::<Socket>::new());
-    let tell = |next: News| news.send_if_modified(|it| std::mem::replace(it, next) != *it);
-    while let Some(goal) = jvm.round().await {
-        let Some(instance) = goal.desired.instance(&jvm.name) else { continue };
-        let Some(expected) = instance.broker.as_ref().filter(|it| it.has_controllers()) else { continue };
-        let is_fixed = jvm.facts().is_some_and(|it| it.config.known().is_some_and(quorum::is_fixed));
-        let (lease, all) = (lease.get_or_insert_with(|| Lease::new(is_fixed)), expected.others().len());
-        if !lease.is_held() && jvm.is_reported(|it| it.role == Role::Slave) {
-            tell(News::default());
-            continue;
-        }
-        for look in 0.. {
-            slaves.retain(|it| it.stands().unwrap_or(false));
-            if slaves.is_empty() || look == 0 && slaves.len() < all {
-                let Ok(sockets) = Sockets::read() else { break };
-                // listenPort + 1, see BrokerSeat::ha_port.
-                slaves = sockets.accepted(instance.address.port().saturating_add(1));
-            }
-            let asks = slaves.is_empty() && lease.is_held() || is_fixed && slaves.len() < all;
-            let (standing, state) = match asks {
-                true => ask(&jvm, &goal, instance, expected).await,
-                false => (Standing::Settled, None),
-            };
-            let standing = if slaves.is_empty() { standing } else { Standing::Followed };
-            let is_unheard = standing == Standing::CutOff && state.is_none() && lease.is_held();
-            tell(News { state, is_unheard });
-            if lease.has_run_out(standing, began.elapsed())
-                && !(is_unheard && is_held_back(&jvm, instance, all + 1).await)
-            {
-                jvm.inputs.cuts.depose(jvm.pid);
-            }
-            if !asks && slaves.is_empty() || jvm.inputs.rounds.has_changed().unwrap_or(true) {
-                break;
-            }
-            sleep(EVERY).await;
+pub(super) struct LeaseWatch {
+    began: Instant,
+    lease: Option<Lease>,
+    /// The connections of its slaves.
+    slaves: Vec<Socket>,
+    /// A round of the probe has ended since the connections were listed.
+    is_new_round: bool,
+    signals: watch::Sender<Signals>,
+}
+
+impl LeaseWatch {
+    pub fn new(signals: watch::Sender<Signals>) -> Self {
+        Self { began: Instant::now(), lease: None, slaves: Vec::new(), is_new_round: true, signals }
+    }
+
+    fn lease(&mut self, jvm: &Jvm) -> &mut Lease {
+        self.lease.get_or_insert_with(|| Lease::new(is_fixed(jvm)))
+    }
+
+    fn tell(&self, news: News) {
+        self.signals.send_if_modified(|it| std::mem::replace(&mut it.controllers, news) != it.controllers);
+    }
+
+    /// Ends the master if its lease has run out. One that `is_unheard` may stay while it can acknowledge nothing alone.
+    async fn judge(&mut self, jvm: &Jvm, instance: &Instance, standing: Standing, is_unheard: bool) {
+        let (now, members) = (self.began.elapsed(), instance.broker.as_ref().map_or(0, |it| it.others().len()) + 1);
+        if self.lease(jvm).has_run_out(standing, now) && !(is_unheard && is_held_back(jvm, instance, members).await) {
+            jvm.inputs.cuts.depose(jvm.pid);
         }
     }
+}
+
+impl ProcessTask for LeaseWatch {
+    fn applies(instance: &Instance) -> bool {
+        has_controllers(instance)
+    }
+
+    async fn pass(&mut self, jvm: &Jvm, goal: &Goal, instance: &Instance) -> anyhow::Result<Next> {
+        // Only the probe's first facts say whether an earlier agent held the lease.
+        let is_known = self.lease.is_some() || jvm.fact(|_| Some(())).is_some();
+        let Some(expected) = instance.broker.as_ref().filter(|_| is_known) else { return Ok(Next::Event) };
+        let (is_held, all) = (self.lease(jvm).is_held(), expected.others().len());
+        if !is_held && jvm.is_reported(|it| it.role == Role::Slave) {
+            self.tell(News::default());
+            return Ok(Next::Event);
+        }
+        self.slaves.retain(|it| it.stands().unwrap_or(false));
+        if std::mem::take(&mut self.is_new_round) && self.slaves.len() < all || self.slaves.is_empty() {
+            // listenPort + 1, see BrokerSeat::ha_port.
+            self.slaves = Sockets::read()?.accepted(instance.address.port().saturating_add(1));
+        }
+        let is_alone = self.slaves.is_empty();
+        let asks = is_alone && is_held || is_fixed(jvm) && self.slaves.len() < all;
+        let (standing, state) = if asks { ask(jvm, goal, instance, expected).await } else { (Standing::Settled, None) };
+        let standing = if is_alone { standing } else { Standing::Followed };
+        let is_unheard = standing == Standing::CutOff && state.is_none() && is_held;
+        self.tell(News { state, is_unheard });
+        self.judge(jvm, instance, standing, is_unheard).await;
+        Ok(if is_alone && !asks { Next::Event } else { Next::Within(EVERY) })
+    }
+
+    async fn event(&mut self, inputs: &mut Inputs) -> Option<()> {
+        inputs.round().await.map(|()| self.is_new_round = true)
+    }
+
+    /// A pass that has seen nothing renews no lease.
+    async fn fall_back(&mut self, jvm: &Jvm, instance: &Instance) {
+        self.judge(jvm, instance, Standing::CutOff, true).await;
+    }
+}
+
+fn is_fixed(jvm: &Jvm) -> bool {
+    jvm.fact(|it| it.config.known().map(quorum::is_fixed)).unwrap_or(false)
 }
 
 /// Returns whether a master waits for all its members by their number.

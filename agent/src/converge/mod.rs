@@ -1,6 +1,6 @@
 //! The only room of the daemon that writes to running JVMs (`tests/layering.rs`). It brings them to the desired state from
-//! the facts of the probe. Each process has a task of its own, which ends with it. Slow work runs beside the writes of
-//! its configuration, so that a silent host cannot delay a fence.
+//! the facts of the probe. Each process has its own tasks, which end with it. None waits for another, so a silent host
+//! cannot delay a fence.
 
 mod acks;
 pub mod agreement;
@@ -12,6 +12,7 @@ mod lease;
 pub mod metadata;
 mod namesrvs;
 mod numbering;
+mod process;
 mod queues;
 mod registration;
 mod resend;
@@ -22,25 +23,20 @@ mod rewind;
 mod timers;
 mod wake_up;
 
+use self::process::{Jvm, ProcessTask};
 use crate::{
     host::accounts::Account,
     peers::Peers,
     probe::{Changed, Pids, Services},
-    rocketmq::{
-        acl,
-        remoting::{Broker, Client},
-    },
+    rocketmq::{acl, remoting::Client},
     sync::{AddressBook, Cuts},
+    tasks::{self, table},
 };
 use rocketmq_agent_domain::{
-    desired::{Desired, Instance},
-    health::{
-        acks::Acks,
-        facts::{BrokerFacts, ServiceFacts},
-        report::{HostReport, InstanceReport},
-    },
+    desired::{Desired, ExpectedBroker, Instance},
+    health::report::{HostReport, InstanceReport},
     rollout::Turns,
-    vocabulary::{HostName, InstanceName},
+    vocabulary::{HostName, Role},
 };
 use std::{
     collections::{BTreeMap, BTreeSet},
@@ -48,7 +44,7 @@ use std::{
     sync::Arc,
     time::Duration,
 };
-use tokio::{sync::watch, task::JoinHandle};
+use tokio::{sync::watch, task::JoinSet};
 
 /// The time limit for an answer of a broker or NameServer.
 const TIMEOUT: Duration = Duration::from_secs(3);
@@ -97,102 +93,66 @@ impl Inputs {
         goal
     }
 
-    /// Waits for the next round of the probe in which something may be changed. `None` if the agent ends.
-    async fn round(&mut self, client: &Client) -> Option<Arc<Goal>> {
-        loop {
-            self.rounds.changed().await.ok()?;
-            if !self.goal.borrow().waits {
-                return Some(self.goal(client));
-            }
-        }
+    /// Waits for the next round of the probe. `None` if the agent ends.
+    async fn round(&mut self) -> Option<()> {
+        self.rounds.changed().await.ok()
     }
 }
 
-/// One process of this host.
-#[derive(Clone)]
-struct Jvm {
-    name: InstanceName,
-    pid: u32,
-    inputs: Inputs,
-    client: Client,
+fn has_controllers(instance: &Instance) -> bool {
+    instance.broker.as_ref().is_some_and(ExpectedBroker::has_controllers)
 }
 
-impl Jvm {
-    async fn round(&mut self) -> Option<Arc<Goal>> {
-        self.inputs.round(&self.client).await
+/// Starts the tasks of one process. They end with the returned set.
+fn tasks_of(jvm: &Jvm, report: &InstanceReport, fenced: &watch::Sender<fences::Running>) -> JoinSet<()> {
+    let (mut all, signals) = (JoinSet::new(), watch::Sender::default());
+    let tasks = &mut all;
+    if report.role.is_broker() {
+        jvm.spawn(tasks, table::FENCE, broker::Fencer::new(jvm, fenced.clone(), signals.subscribe()));
+        jvm.spawn(tasks, table::REGISTRATION, registration::FirstRegistration(signals.clone()));
     }
+    // A process that the agent did not start gets fences, and nothing else.
+    if !report.foreign && report.role == Role::Namesrv {
+        jvm.spawn(tasks, table::ACTING, namesrvs::acting::ActingMasters);
+    }
+    if !report.foreign && report.role.is_broker() {
+        jvm.spawn(tasks, table::ACKS, acks::AckWatch::new(signals.clone()));
+        jvm.spawn(tasks, table::LEASE, lease::LeaseWatch::new(signals));
+        jvm.spawn(tasks, table::REWIND, rewind::Rewinder::default());
+        jvm.spawn(tasks, table::NUMBERING, numbering::NumberingCheck);
+        jvm.spawn(tasks, table::OFFSETS, metadata::offsets::OffsetCopy::default());
+        jvm.spawn(tasks, table::TIMERS, timers::TimerRecovery::default());
+        jvm.spawn(tasks, table::CENSUS, census::QueueCensus::default());
+        jvm.spawn(tasks, table::QUEUES, queues::QueueCheck::default());
+        jvm.spawn(tasks, table::RETENTION, retention::RetentionWatch::default());
+        jvm.spawn(tasks, table::LOG_RESERVE, reserve::LogReserve::default());
+        jvm.spawn(tasks, table::QUEUE_RESERVE, reserve::QueueReserve::default());
+        jvm.spawn(tasks, table::METADATA, metadata::Provisioning::default());
+        jvm.spawn(tasks, table::STANDBY_TABLES, metadata::heirs::StandbyTables::default());
+        jvm.spawn(tasks, table::HIDDEN_TOPICS, metadata::outdated_topics::HiddenTopics::default());
+        jvm.spawn(tasks, table::CANDIDATES, election::CandidateWatch);
+        jvm.spawn(tasks, table::DISK_FAILOVER, election::DiskFailover);
+        jvm.spawn(tasks, table::DEADLOCK, election::DeadlockWatch::default());
+    }
+    all
+}
 
-    /// Reads from what the probe found, if this process is a broker.
-    fn fact<T>(&self, read: impl FnOnce(&BrokerFacts) -> Option<T>) -> Option<T> {
-        match &self.inputs.services.borrow().get(&self.name).filter(|service| service.pid == self.pid)?.facts {
-            ServiceFacts::Broker(facts) => read(facts),
-            _ => None,
+/// Gives each process its tasks once the loop has reported it, and ends them with it.
+async fn follow_processes(mut inputs: Inputs, mut pids: watch::Receiver<Pids>, fenced: watch::Sender<fences::Running>) {
+    let mut tasks: BTreeMap<u32, JoinSet<()>> = BTreeMap::new();
+    loop {
+        let (running, report) = (pids.borrow_and_update().clone(), inputs.report.borrow_and_update().clone());
+        tasks.retain(|pid, _| running.values().any(|it| it == pid));
+        for it in report.iter().flat_map(|host| &host.instances) {
+            let Some(pid) = it.pid.filter(|pid| running.get(&it.instance) == Some(pid)) else { continue };
+            let jvm = || Jvm { name: it.instance.clone(), pid, inputs: inputs.clone(), client: Client::new(TIMEOUT) };
+            tasks.entry(pid).or_insert_with(|| tasks_of(&jvm(), it, &fenced));
         }
-    }
-
-    /// Reads from the loop's last report of this process.
-    fn report<T>(&self, read: impl FnOnce(&InstanceReport) -> T) -> Option<T> {
-        self.inputs
-            .report
-            .borrow()
-            .iter()
-            .flat_map(|host| &host.instances)
-            .find(|it| it.pid == Some(self.pid))
-            .map(read)
-    }
-
-    /// Returns what the probe found, if this process is a broker.
-    fn facts(&self) -> Option<Box<BrokerFacts>> {
-        match &self.inputs.services.borrow().get(&self.name).filter(|service| service.pid == self.pid)?.facts {
-            ServiceFacts::Broker(facts) => Some(facts.clone()),
-            _ => None,
+        tokio::select! {
+            Ok(()) = pids.changed() => {}
+            Ok(()) = inputs.report.changed() => {}
+            else => return,
         }
-    }
-
-    /// Returns whether the loop's last report of this process passes a test.
-    fn is_reported(&self, test: impl Fn(&InstanceReport) -> bool) -> bool {
-        let report = self.inputs.report.borrow();
-        report.iter().flat_map(|host| &host.instances).any(|it| it.pid == Some(self.pid) && test(it))
-    }
-
-    fn broker(&self, instance: &Instance, timeout: Duration) -> Broker {
-        Broker::new(&self.client, instance.address.to_string(), timeout)
-    }
-
-    async fn converge(mut self, fenced: watch::Sender<fences::Running>) {
-        let has_pid = |host: &Arc<HostReport>| host.instances.iter().any(|it| it.pid == Some(self.pid));
-        // Without a report the agent ends, and so do all tasks below.
-        let _ = self.inputs.report.wait_for(|report| report.iter().any(has_pid)).await;
-        let is_foreign = self.is_reported(|it| it.foreign);
-        if self.name == InstanceName::namesrv() && !is_foreign {
-            return namesrvs::acting::run(self).await;
-        }
-        // Long tables must not hold up the connection that sets fences.
-        let beside = || Self { client: Client::new(TIMEOUT), ..self.clone() };
-        let (told, news) = watch::channel(lease::News::default());
-        let (counted, acks) = watch::channel(Acks::default());
-        if is_foreign {
-            return broker::run(self, fenced, news, acks).await;
-        }
-        tokio::join!(
-            broker::run(self.clone(), fenced, news, acks),
-            acks::run(beside(), counted),
-            timers::run(beside()),
-            lease::run(beside(), told),
-            election::off_bad_disk(beside()),
-            election::watch_heirs(beside()),
-            election::end_deadlock(self.clone()),
-            rewind::run(beside()),
-            census::run(beside()),
-            queues::run(beside()),
-            retention::run(self.clone()),
-            metadata::run(beside()),
-            metadata::heirs::run(beside()),
-            metadata::offsets::run(beside()),
-            metadata::outdated_topics::run(beside()),
-            reserve::for_log(self.clone()),
-            reserve::for_queues(self.clone())
-        );
     }
 }
 
@@ -200,25 +160,15 @@ impl Jvm {
 /// may use.
 pub fn spawn(
     inputs: Inputs,
-    mut pids: watch::Receiver<Pids>,
+    pids: watch::Receiver<Pids>,
     nsaddr: watch::Sender<Arc<str>>,
 ) -> watch::Receiver<fences::Running> {
     fences::inherit(&inputs.goal.borrow().desired, &inputs.turns.borrow());
-    tokio::spawn(metadata::former_masters::run(inputs.clone()));
-    tokio::spawn(namesrvs::listing::run(inputs.goal.clone(), nsaddr));
-    tokio::spawn(namesrvs::lost_hosts::run(inputs.clone()));
-    tokio::spawn(resend::run(inputs.clone()));
+    tasks::spawn(table::FORMER_MASTERS, metadata::former_masters::FormerMasters::new(inputs.clone()));
+    tasks::spawn(table::NAMESRV_LIST, namesrvs::listing::NamesrvList::new(inputs.goal.clone(), nsaddr));
+    tasks::spawn(table::LOST_HOSTS, namesrvs::lost_hosts::LostHosts::new(inputs.clone()));
+    tasks::spawn(table::RESEND, resend::Resender::new(inputs.clone()));
     let (fenced, seen) = watch::channel(fences::Running::new());
-    tokio::spawn(async move {
-        let mut tasks: BTreeMap<u32, JoinHandle<()>> = BTreeMap::new();
-        while pids.changed().await.is_ok() {
-            let running = pids.borrow_and_update().clone();
-            tasks.extract_if(.., |pid, _| !running.values().any(|it| it == pid)).for_each(|(_, task)| task.abort());
-            for (name, pid) in running {
-                let jvm = || Jvm { name, pid, inputs: inputs.clone(), client: Client::new(TIMEOUT) };
-                tasks.entry(pid).or_insert_with(|| tokio::spawn(jvm().converge(fenced.clone())));
-            }
-        }
-    });
+    tasks::serve("converge", follow_processes(inputs, pids, fenced));
     seen
 }

@@ -1,11 +1,12 @@
 //! Orders a rewind when a master starts beside a slave whose queues are not repaired yet. Consumers that have read such a
 //! queue hold offsets of other messages, and would skip the master's.
 
-use super::Jvm;
+use super::{Goal, Jvm, ProcessTask};
 use crate::{
     host::clock,
     store::{commit_log::LocalLog, offsets, rewind},
     sync::RemoteLog,
+    tasks::Next,
 };
 use rocketmq_agent_domain::{
     admission::{
@@ -20,21 +21,25 @@ use std::{collections::BTreeSet, path::Path, sync::Arc, time::Duration};
 use tokio::time::timeout;
 use tracing::{debug, warn};
 
-/// The time limit for an answer. It is shorter than a broker's start, so a silent host delays no other rewind.
+/// The time limit for an answer. It is shorter than a broker's start.
 const TIMEOUT: Duration = Duration::from_secs(4);
 
 /// Compares once, while the JVM starts.
-pub(super) async fn at_start(jvm: &mut Jvm) {
-    if jvm.inputs.goal.borrow().desired.instance(&jvm.name).is_none_or(|it| it.launch.role != Role::Master) {
-        return;
-    }
-    let Some(goal) = jvm.round().await else { return };
-    let is_starting = jvm.facts().is_none_or(|facts| facts.config.known().is_none());
-    let master = goal.desired.instance(&jvm.name).filter(|_| is_starting);
-    if let Some(master) = master
-        && let Err(error) = order(jvm, master).await
-    {
-        warn!(instance = %jvm.name, "{}: its consumers' queues are not compared with the slave's: {error:#}", jvm.name);
+pub(super) struct NumberingCheck;
+
+impl ProcessTask for NumberingCheck {
+    async fn pass(&mut self, jvm: &Jvm, _: &Goal, instance: &Instance) -> anyhow::Result<Next> {
+        let has_round = !jvm.inputs.services.borrow().is_empty();
+        match jvm.fact(|it| Some(it.config.known().is_none())).or(has_round.then_some(true)) {
+            _ if instance.launch.role != Role::Master => {}
+            // Before the probe's first round, a running master looks like one that starts.
+            None => return Ok(Next::Event),
+            Some(true) => order(jvm, instance).await.inspect_err(|error| {
+                warn!(instance = %jvm.name, "{}: its consumers' queues are not compared with the slave's: {error:#}", jvm.name);
+            })?,
+            Some(false) => {}
+        }
+        Ok(Next::Never)
     }
 }
 

@@ -1,11 +1,12 @@
 //! Compares a running slave's queues with its master's. It carries the deletion of a topic to the slave at once. Any other
 //! difference becomes a warning, for which `operations::repairs` restarts the slave.
 
-use super::{Jvm, metadata::master_of};
+use super::{Goal, Jvm, ProcessTask, metadata::master_of};
 use crate::{
     rocketmq::remoting::{Broker, RemotingError},
     store::{commit_log::LocalLog, queues},
     sync::{RemoteLog, dispatched},
+    tasks::Next,
 };
 use rocketmq_agent_domain::{
     admission::queues::{Difference, Kind, are_plain, warnings},
@@ -17,8 +18,7 @@ use std::{
     sync::Arc,
     time::{Duration, Instant},
 };
-use tokio::time::sleep;
-use tracing::{debug, info};
+use tracing::info;
 
 const TIMEOUT: Duration = Duration::from_secs(5);
 /// The pause between two looks. With controllers, a slave hears within this time that a message is confirmed.
@@ -43,26 +43,32 @@ struct Watch {
     suspects: BTreeSet<(String, u32)>,
 }
 
-pub(super) async fn run(mut jvm: Jvm) {
-    let (Some(book), mut watch) = (jvm.inputs.book.clone().filter(|it| it.has_trust()), None::<Watch>) else { return };
-    while let Some(goal) = jvm.round().await {
-        let Some(instance) = goal.desired.instance(&jvm.name).filter(|it| !it.launch.partners.is_empty()) else {
-            continue;
-        };
+#[derive(Default)]
+pub(super) struct QueueCheck(Option<Watch>);
+
+pub(super) fn are_compared(instance: &Instance) -> bool {
+    !instance.launch.partners.is_empty() && instance.broker.as_ref().is_some_and(|it| are_plain(&it.config))
+}
+
+impl ProcessTask for QueueCheck {
+    fn applies(instance: &Instance) -> bool {
+        instance.launch.role != Role::Master && are_compared(instance)
+    }
+
+    async fn pass(&mut self, jvm: &Jvm, _: &Goal, instance: &Instance) -> anyhow::Result<Next> {
+        let Some(book) = jvm.inputs.book.as_ref().filter(|it| it.has_trust()) else { return Ok(Next::Never) };
         // Only the logs of a ready slave are known to agree.
-        let is_due = jvm.is_reported(|it| it.role == Role::Slave && it.is_ready());
-        let expected = instance.broker.as_ref().filter(|it| is_due && are_plain(&it.config));
-        let Some((expected, master)) = expected.and_then(|it| Some((it, master_of(&jvm, it)?))) else { continue };
-        watch.take_if(|it| it.host != master.host);
-        let watch = watch.get_or_insert_with(|| {
-            let log = RemoteLog::new(master.host.clone(), Arc::clone(&book), expected.group.clone());
+        let expected =
+            instance.broker.as_ref().filter(|_| jvm.is_reported(|it| it.role == Role::Slave && it.is_ready()));
+        let Some((expected, master)) = expected.and_then(|it| Some((it, master_of(jvm, it)?))) else {
+            return Ok(Next::Event);
+        };
+        self.0.take_if(|it| it.host != master.host);
+        let watch = self.0.get_or_insert_with(|| {
+            let log = RemoteLog::new(master.host.clone(), Arc::clone(book), expected.group.clone());
             Watch { host: master.host.clone(), log, settled: None, last: None, stamp: 0, suspects: BTreeSet::new() }
         });
-        if let Err(error) = watch.look(&jvm, instance, master).await {
-            // Other parts of the agent report silent hosts.
-            debug!(instance = %jvm.name, "{}: its queues are not compared: {error:#}", jvm.name);
-        }
-        sleep(LOOK).await;
+        watch.look(jvm, instance, master).await.map(|()| Next::After(LOOK))
     }
 }
 

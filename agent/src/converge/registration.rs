@@ -1,34 +1,49 @@
 //! Makes a broker register sooner than it would by itself. The first time is when the port of a starting 5.x broker opens,
 //! because a round of the probe takes seconds while JVMs start. The plan has the later ones.
 
-use super::{Jvm, TIMEOUT};
-use crate::rocketmq::remoting::{Broker, Client, NameServer, OnlineConfig, OnlineKey, RemotingError};
+use super::{Goal, Jvm, ProcessTask, TIMEOUT, broker::Signals};
+use crate::{
+    rocketmq::remoting::{Broker, Client, NameServer, OnlineConfig, OnlineKey, RemotingError},
+    tasks::Next,
+};
 use futures_util::future::join_all;
-use rocketmq_agent_domain::{desired::ExpectedBroker, placement::MASTER_ID, rocketmq::online::PERMISSION};
+use rocketmq_agent_domain::{
+    desired::{ExpectedBroker, Instance},
+    placement::MASTER_ID,
+    rocketmq::online::PERMISSION,
+};
 use std::{net::SocketAddr, time::Duration};
 use tokio::{
     net::TcpStream,
+    sync::watch,
     time::{sleep, timeout},
 };
 use tracing::debug;
 
 const PAUSE: Duration = Duration::from_millis(200);
 /// After this time a broker registers by itself (5.5.0 `BrokerController.start`).
-const BY_ITSELF: Duration = Duration::from_secs(10);
+pub(super) const BY_ITSELF: Duration = Duration::from_secs(10);
 
-/// Waits for the port of a starting broker, and returns the broker if it should register now.
-pub(super) async fn until_due(jvm: Jvm) -> Option<Broker> {
-    let at_start = jvm.inputs.goal(&jvm.client);
-    let instance = at_start.desired.instance(&jvm.name).filter(|it| it.version.is_5())?;
-    let expected = instance.broker.as_ref().filter(|it| it.elections.is_none() && !it.is_acting())?;
-    // A broker that listens already is left alone.
-    TcpStream::connect(instance.address).await.err()?;
-    while TcpStream::connect(instance.address).await.is_err() {
-        sleep(PAUSE).await;
+/// Waits for the port of a starting broker. The fence task then makes it register, because that sets its permission.
+pub(super) struct FirstRegistration(pub watch::Sender<Signals>);
+
+impl ProcessTask for FirstRegistration {
+    async fn pass(&mut self, jvm: &Jvm, _: &Goal, instance: &Instance) -> anyhow::Result<Next> {
+        let expected = instance.broker.as_ref().filter(|it| it.elections.is_none() && !it.is_acting());
+        let Some(expected) = expected.filter(|_| instance.version.is_5()) else { return Ok(Next::Never) };
+        // A broker that listens already is left alone.
+        if TcpStream::connect(instance.address).await.is_ok() {
+            return Ok(Next::Never);
+        }
+        while TcpStream::connect(instance.address).await.is_err() {
+            sleep(PAUSE).await;
+        }
+        let goal = jvm.inputs.goal(&jvm.client);
+        if timeout(BY_ITSELF, is_due(&jvm.client, expected, &goal.desired.namesrvs)).await == Ok(true) {
+            self.0.send_modify(|it| it.must_register = true);
+        }
+        Ok(Next::Never)
     }
-    let goal = jvm.inputs.goal(&jvm.client);
-    let is_due = timeout(BY_ITSELF, is_due(&jvm.client, expected, &goal.desired.namesrvs)).await.ok()?;
-    (is_due && !goal.waits).then(|| jvm.broker(instance, BY_ITSELF))
 }
 
 /// Returns whether a NameServer lacks a master. A slave first waits for its master, whose address comes with the answer.

@@ -8,9 +8,11 @@ use crate::{
         acl, masters,
         remoting::{Broker, Client},
     },
+    tasks::{Next, Task},
 };
 use rocketmq_agent_domain::{
     desired::{Desired, Instance, Partner},
+    language::Text,
     placement::MASTER_ID,
     resend::finding::RESENDING,
     vocabulary::InstanceName,
@@ -22,7 +24,6 @@ use std::{
     time::{Duration, Instant},
 };
 use tokio::sync::oneshot;
-use tracing::debug;
 
 /// Longer than a master waits for its slave or its disk.
 const TIMEOUT: Duration = Duration::from_secs(15);
@@ -30,27 +31,46 @@ const TIMEOUT: Duration = Duration::from_secs(15);
 /// SEND_OK, and each such attempt leaves a duplicate.
 const WHILE_NOT_READY: u32 = 30;
 
-pub(super) async fn run(Inputs { goal, mut report, .. }: Inputs) {
-    // For each member: since when it waits, and how many attempts have failed.
-    let mut waiting: BTreeMap<InstanceName, (Instant, u32)> = BTreeMap::new();
-    while report.changed().await.is_ok() {
-        let Some(now) = report.borrow_and_update().clone() else { continue };
-        for member in &now.instances {
-            let name = &member.instance;
-            if !member.warnings.iter().any(|cause| RESENDING.is(cause)) {
-                waiting.remove(name);
-                continue;
+pub(super) struct Resender {
+    inputs: Inputs,
+    members: BTreeMap<InstanceName, Attempts>,
+}
+
+/// Each member backs off by itself, because an attempt can leave a duplicate.
+struct Attempts {
+    last: Instant,
+    count: u32,
+    /// Why the last one failed, if the member was ready.
+    failure: Option<Text>,
+}
+
+impl Resender {
+    pub fn new(inputs: Inputs) -> Self {
+        Self { inputs, members: BTreeMap::new() }
+    }
+}
+
+impl Task for Resender {
+    async fn pass(&mut self) -> anyhow::Result<Next> {
+        let Some(report) = self.inputs.report.borrow_and_update().clone() else { return Ok(Next::Event) };
+        let due = Vec::from_iter(report.instances.iter().filter(|it| it.warnings.iter().any(|it| RESENDING.is(it))));
+        self.members.retain(|name, _| due.iter().any(|it| it.instance == *name));
+        for member in due {
+            let (name, is_ready) = (&member.instance, member.is_ready());
+            let it =
+                self.members.entry(name.clone()).or_insert(Attempts { last: Instant::now(), count: 0, failure: None });
+            if it.last.elapsed() >= resend::pause(it.count) * if is_ready { 1 } else { WHILE_NOT_READY } {
+                let desired = Arc::clone(&self.inputs.goal.borrow().desired);
+                let error = on_own_thread(desired, name.clone()).await.err().filter(|_| is_ready);
+                let failure = error.map(|error| text!("{name}: {error:#}", "{name}：{error:#}"));
+                *it = Attempts { last: Instant::now(), count: it.count.saturating_add(1), failure };
             }
-            let (since, failures) = *waiting.entry(name.clone()).or_insert((Instant::now(), 0));
-            if since.elapsed() < resend::pause(failures) * if member.is_ready() { 1 } else { WHILE_NOT_READY } {
-                continue;
-            }
-            let desired = Arc::clone(&goal.borrow().desired);
-            if let Err(error) = on_own_thread(desired, name.clone()).await {
-                debug!(instance = %name, "{name} cannot send its set-aside messages now: {error:#}");
-            }
-            waiting.insert(name.clone(), (Instant::now(), failures.saturating_add(1)));
         }
+        self.members.values().find_map(|it| it.failure.clone()).map_or(Ok(Next::Event), |why| Err(why.into()))
+    }
+
+    async fn event(&mut self) -> Option<()> {
+        self.inputs.report.changed().await.ok()
     }
 }
 

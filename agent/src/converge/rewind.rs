@@ -1,13 +1,14 @@
 //! Moves the consumers of a master back to a fork. It answers the requests of `rocketmq_agent_domain::rewind`.
 
 use super::{
-    Goal, Jvm, lease,
+    Goal, Jvm, ProcessTask, has_controllers, lease,
     resets::{self, AT_ONCE, PendingResets},
 };
 use crate::{
     host::clock,
     rocketmq::remoting::Broker,
     store::{commit_log::LocalLog, rewind},
+    tasks::Next,
 };
 use futures_util::{StreamExt, stream};
 use rocketmq_agent_domain::{
@@ -15,7 +16,7 @@ use rocketmq_agent_domain::{
         elected::Leader,
         rewind::{HeldRewind, QueueForks, Rewind},
     },
-    desired::{ExpectedBroker, Instance},
+    desired::Instance,
     rewind::{Answer, Facts, Memory, Request, step},
     vocabulary::{Fact, Role},
 };
@@ -37,30 +38,19 @@ pub(super) struct Rewinder {
     pending: PendingResets,
 }
 
-pub(super) async fn run(mut jvm: Jvm) {
-    super::numbering::at_start(&mut jvm).await;
-    let (mut task, mut pause) = (Rewinder::default(), LOOK);
-    while !matches!(tokio::time::timeout(pause, jvm.round()).await, Ok(None)) {
-        let goal = jvm.inputs.goal(&jvm.client);
-        pause = if goal.desired.controllers.is_empty() { Duration::MAX } else { LOOK };
-        if let Some(instance) =
-            goal.desired.instance(&jvm.name).filter(|it| !goal.waits && it.launch.role != Role::Slave)
-            && let Err(error) = task.pass(&jvm, &goal, instance).await
-        {
-            tracing::debug!(instance = %jvm.name, "{}: no rewind yet: {error:#}", jvm.name);
-        }
+impl ProcessTask for Rewinder {
+    fn applies(instance: &Instance) -> bool {
+        instance.launch.role != Role::Slave
     }
-}
 
-impl Rewinder {
-    async fn pass(&mut self, jvm: &Jvm, goal: &Goal, instance: &Instance) -> anyhow::Result<()> {
-        let (role, Some(store)) = (instance.launch.role, &instance.launch.store) else { return Ok(()) };
+    async fn pass(&mut self, jvm: &Jvm, goal: &Goal, instance: &Instance) -> anyhow::Result<Next> {
+        let (role, Some(store)) = (instance.launch.role, &instance.launch.store) else { return Ok(Next::Never) };
         let (method, log) = jvm.fact(|it| Some(Facts::of_broker(role, it))).unwrap_or_default();
         let facts = Facts {
             now: self.began.get_or_insert_with(Instant::now).elapsed(),
             clock: clock::now(),
             role,
-            has_controllers: instance.broker.as_ref().is_some_and(ExpectedBroker::has_controllers),
+            has_controllers: has_controllers(instance),
             report: jvm.report(|it| (it.role, it.is_ready())),
             method,
             log,
@@ -73,7 +63,7 @@ impl Rewinder {
             let answer = member.answer(request, &mut self.pending).await;
             answers.push(answer.map_err(|error| member.failure = Some(error)).unwrap_or(Answer::Failure));
         }
-        member.failure.map_or(Ok(()), Err)
+        member.failure.map_or(Ok(if facts.has_controllers { Next::Within(LOOK) } else { Next::Event }), Err)
     }
 }
 

@@ -1,10 +1,12 @@
 //! Gives a member that has become the master the long timers that its wheel has lost ([`crate::resend::orphans`]).
 
-use super::Jvm;
+use super::{Goal, Jvm, ProcessTask};
 use crate::{
     host::clock,
     resend::orphans,
     rocketmq::{backlog::TIMER, heir::roll_window, remoting::Broker},
+    store::state::StoreError,
+    tasks::Next,
 };
 use anyhow::Context;
 use rocketmq_agent_domain::{
@@ -25,71 +27,83 @@ const TIMEOUT: Duration = Duration::from_secs(15);
 const NOTED_EVERY: Duration = Duration::from_secs(300);
 /// How often a slave asks for it.
 const ASKED_EVERY: Duration = Duration::from_secs(60);
-/// The pause after a failure. A search may have read much.
+/// The pause while timers are left, or while nobody knows how far the group has delivered.
 const AGAIN: Duration = Duration::from_secs(20);
 const STEP: Duration = Duration::from_secs(1);
 
-/// What a master still owes its consumers.
+/// The lost timers that a master has not sent again.
 #[derive(Default)]
-struct Debt {
+struct PendingTimers {
     /// Where its log has the timers that are not sent yet; `None` before the search.
     lost: Option<Vec<Range<u64>>>,
-    /// The journal has said that something is left.
-    is_told: bool,
 }
 
-pub(super) async fn run(mut jvm: Jvm) {
-    let (mut debt, mut renewal) = (Debt::default(), None::<(Instant, bool)>);
-    while let Some(goal) = jvm.round().await {
-        let has_wheel = |it: &&Instance| it.version.is_5() && it.broker.as_ref().is_some_and(|it| it.has_timer_wheel());
-        let Some(instance) = goal.desired.instance(&jvm.name).filter(has_wheel) else { continue };
-        let follows = jvm.is_reported(|it| it.role == Role::Slave);
+#[derive(Default)]
+pub(super) struct TimerRecovery {
+    pending: PendingTimers,
+    /// When the note is renewed next, and whether the broker was a slave at the last renewal.
+    renewal: Option<(Instant, bool)>,
+}
+
+impl ProcessTask for TimerRecovery {
+    fn applies(instance: &Instance) -> bool {
+        instance.version.is_5() && instance.broker.as_ref().is_some_and(|it| it.has_timer_wheel())
+    }
+
+    async fn pass(&mut self, jvm: &Jvm, _: &Goal, instance: &Instance) -> anyhow::Result<Next> {
+        let (pending, follows) = (&mut self.pending, jvm.is_reported(|it| it.role == Role::Slave));
         if follows {
-            debt = Debt::default();
+            *pending = PendingTimers::default();
         }
         let serves = jvm.is_reported(|it| it.role == Role::Master && it.answers && it.fences.is_empty());
-        if serves
-            && !debt.is_paid()
-            && let Err(error) = debt.pay(&jvm, instance).await
-        {
-            if !std::mem::replace(&mut debt.is_told, true) {
-                warn!(instance = %jvm.name, "{}: long timers may be late, and the agent keeps trying: {error:#}", jvm.name);
+        if serves && !pending.is_done() {
+            pending.resend(jvm, instance).await?;
+            if !pending.is_done() {
+                return Ok(Next::After(AGAIN));
             }
-            sleep(AGAIN).await;
         }
-        let is_due = renewal.is_none_or(|(at, followed)| followed != follows || Instant::now() >= at);
-        if is_due && (follows || debt.is_paid()) {
-            let pause = renew(&jvm, instance, follows)
-                .await
-                .map_or(AGAIN, |()| if follows { ASKED_EVERY } else { NOTED_EVERY });
-            renewal = Some((Instant::now() + pause, follows));
+        let is_due = self.renewal.is_none_or(|(at, followed)| followed != follows || Instant::now() >= at);
+        if is_due && (follows || pending.is_done()) {
+            let usual = if follows { ASKED_EVERY } else { NOTED_EVERY };
+            let pause = if renew(jvm, instance, follows).await? { usual } else { AGAIN };
+            self.renewal = Some((Instant::now() + pause, follows));
         }
+        Ok(Next::Event)
     }
 }
 
-/// Writes how far the group has delivered. Returns `None` if that is unknown, or cannot be written.
-async fn renew(jvm: &Jvm, instance: &Instance, follows: bool) -> Option<()> {
+/// Returns how far the group has delivered. Without a note, or with a damaged one, no timer is known to be delivered.
+fn deliveries(instance: &Instance) -> Result<Option<Deliveries>, StoreError> {
+    match orphans::deliveries(&instance.launch).read() {
+        Err(StoreError::Damaged { .. }) => Ok(Some(Deliveries { has_followed: true, ..Deliveries::default() })),
+        note => note,
+    }
+}
+
+/// Writes how far the group has delivered. Returns false if that is unknown.
+async fn renew(jvm: &Jvm, instance: &Instance, follows: bool) -> Result<bool, StoreError> {
     let note = orphans::deliveries(&instance.launch);
-    let own = note.read().ok().flatten();
+    let own = deliveries(instance)?;
     let deliveries = if follows {
         let hosts = jvm.inputs.peers.others().await;
         let members = hosts.values().filter_map(|it| it.known()).flat_map(|it| &it.instances);
         let of_master = members.filter(|it| it.instance == jvm.name).filter_map(|it| it.timers_delivered_before).max();
-        Deliveries::of_slave(own, of_master)?
+        Deliveries::of_slave(own, of_master)
     } else {
         // The probe's figure may be a round old.
-        let behind = jvm.facts()?.runtime.known()?.timer_behind? + TIMEOUT;
-        Deliveries { before: Timestamp(clock::now().0.saturating_sub(behind.as_millis() as u64)), has_followed: false }
+        let behind = jvm.fact(|it| it.runtime.known()?.timer_behind).map(|it| (it + TIMEOUT).as_millis() as u64);
+        behind.map(|it| Deliveries { before: Timestamp(clock::now().0.saturating_sub(it)), has_followed: false })
     };
-    (own == Some(deliveries) || note.write(&deliveries).is_ok()).then_some(())
+    deliveries.iter().filter(|it| own != Some(**it)).try_for_each(|it| note.write(it))?;
+    Ok(deliveries.is_some())
 }
 
-impl Debt {
-    fn is_paid(&self) -> bool {
+impl PendingTimers {
+    fn is_done(&self) -> bool {
         self.lost.as_ref().is_some_and(Vec::is_empty)
     }
 
-    async fn pay(&mut self, jvm: &Jvm, instance: &Instance) -> anyhow::Result<()> {
+    async fn resend(&mut self, jvm: &Jvm, instance: &Instance) -> anyhow::Result<()> {
         let (name, master) = (&jvm.name, jvm.broker(instance, TIMEOUT));
         let store = instance.launch.store.as_ref().context("it has no store")?;
         let lost = match &mut self.lost {
@@ -111,11 +125,12 @@ impl Debt {
         let cause = (jvm.pid, TIMERS_OWED.with(&[("count", &lost.len()), ("topics", &topics)]));
         if owed.read().ok().flatten().as_ref() != Some(&cause) {
             owed.write(&cause)?;
-            // Its slave must learn of the debt, also if nothing was noted before.
+            // Its slave must learn of them, also if nothing was noted before.
             let note = orphans::deliveries(&instance.launch);
-            note.write(&note.read().ok().flatten().unwrap_or_default())?;
+            note.write(&deliveries(instance)?.unwrap_or_default())?;
+            warn!(instance = %name, "{name}: long timers may be late, and the agent keeps trying: {:?}", done.kept);
         }
-        anyhow::bail!("it cannot take some of them now: {:?}", done.kept)
+        Ok(())
     }
 }
 
@@ -140,8 +155,7 @@ async fn search(
     // The broker counts a message as indexed a moment before its record is written.
     sleep(STEP).await;
     anyhow::ensure!(jvm.is_reported(|it| it.role == Role::Master), "it is no longer the master");
-    // Without the note, no timer is known to have been delivered.
-    let deliveries = orphans::deliveries(&instance.launch).read().ok().flatten().unwrap_or_default();
+    let deliveries = deliveries(instance)?.unwrap_or_default();
     let window = roll_window(&master.config().await?).context("it reports no roll window")?;
     orphans::find(Orphans::new(deliveries, passed, window), store, jvm.inputs.account).await
 }

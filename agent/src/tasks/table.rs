@@ -105,7 +105,7 @@ jobs! {
     /// Finds and repairs damage in commit logs.
     SCRUB: "scrub", Safeguard, Pause, 5_000..=60_000;
     /// Sends set-aside messages again.
-    RESEND: "resend", Safeguard, Pause, 1_000..=60_000;
+    RESEND: "resend", Safeguard, Pause, 1_000..=5_000;
     /// Gives an elected master the topics that only the one before it had.
     FORMER_MASTERS: "former-masters", Safeguard, Pause, 1_000..=4_000;
     /// Takes the brokers of a lost host out of the routes.

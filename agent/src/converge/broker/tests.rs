@@ -38,7 +38,8 @@ struct Host {
     _home: tempfile::TempDir,
     _peer: ScriptedPeer,
     goal: Goal,
-    task: Task,
+    jvm: Jvm,
+    task: Fencer,
     turns: watch::Sender<Turns>,
     /// The configuration of the process, and the changes that it got.
     broker: Arc<Mutex<(Config, Vec<String>)>>,
@@ -46,7 +47,7 @@ struct Host {
     has_slave: bool,
 }
 
-fn task(goal: &Goal, turns: &watch::Sender<Turns>, pid: u32) -> Task {
+fn task(goal: &Goal, turns: &watch::Sender<Turns>, pid: u32) -> (Jvm, Fencer) {
     let inputs = Inputs {
         goal: watch::channel(goal.clone().into()).1,
         services: watch::Sender::default().subscribe(),
@@ -60,7 +61,9 @@ fn task(goal: &Goal, turns: &watch::Sender<Turns>, pid: u32) -> Task {
         book: None,
     };
     let name = goal.desired.instances[0].launch.instance.clone();
-    Task::new(Jvm { name, pid, inputs, client: Client::new(TIMEOUT) }, watch::Sender::default())
+    let jvm = Jvm { name, pid, inputs, client: Client::new(TIMEOUT) };
+    let task = Fencer::new(&jvm, watch::Sender::default(), watch::Sender::default().subscribe());
+    (jvm, task)
 }
 
 impl Host {
@@ -91,8 +94,8 @@ impl Host {
         let goal =
             Goal { desired: desired.into(), agents, config_hosts, public_namesrvs, owns_namesrvs: true, waits: false };
         let turns = watch::Sender::default();
-        let task = task(&goal, &turns, 0);
-        let mut host = Self { _home: home, _peer: peer, goal, task, turns, broker, pid: 0, has_slave: true };
+        let (jvm, task) = task(&goal, &turns, 0);
+        let mut host = Self { _home: home, _peer: peer, goal, jvm, task, turns, broker, pid: 0, has_slave: true };
         host.start();
         host
     }
@@ -121,12 +124,12 @@ impl Host {
         let mut config = properties::parse(b"brokerPermission=6\nstartAcceptSendRequestTimeStamp=0");
         config.extend(self.render(ProcessState::never_started()));
         (self.broker.lock().unwrap().0, self.pid) = (config, self.pid + 1);
-        self.task = task(&self.goal, &self.turns, self.pid);
+        (self.jvm, self.task) = task(&self.goal, &self.turns, self.pid);
     }
 
     fn restart_agent(&mut self) {
         fences::inherit(&self.goal.desired, &self.turns.borrow());
-        self.task = task(&self.goal, &self.turns, self.pid);
+        (self.jvm, self.task) = task(&self.goal, &self.turns, self.pid);
     }
 
     fn set(&self, line: &str) {
@@ -172,7 +175,7 @@ impl Host {
         for _ in 0..seconds / 5 {
             self.task.began -= Duration::from_secs(5);
             let facts = self.facts();
-            self.task.converge(&self.goal, &self.goal.desired.instances[0], &facts).await;
+            self.task.converge(&self.jvm, &self.goal, &self.goal.desired.instances[0], &facts).await.unwrap();
             let (started_at, fingerprint) = Default::default();
             self.render(ProcessState::Running { pid: self.pid, started_at, fingerprint });
         }

@@ -28,7 +28,7 @@ pub(super) async fn converge(
     let Some(role) = [Role::Master, Role::Slave].into_iter().find(|role| is_ready(*role)) else { return };
     let declared = &desired.declared;
     // The probe sees a change by hand sooner than the next comparison here.
-    let differs = jvm.facts().is_some_and(|facts| !facts.unreached.is_empty());
+    let differs = jvm.fact(|it| it.unreached.first().map(drop)).is_some();
     let pause = if differs { SOON } else { RARELY };
     if declared.is_empty() || last.as_ref().is_some_and(|(then, at)| then == declared && at.elapsed() < pause) {
         return;

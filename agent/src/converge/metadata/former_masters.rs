@@ -4,14 +4,16 @@
 
 use super::TIMEOUT;
 use crate::{
-    converge::{Goal, Inputs},
+    converge::{Inputs, process::is_silence},
     host::{accounts::Account, unprivileged, untrusted},
     rocketmq::{
         masters::{self, MastersError, Metadata},
         remoting::{Broker, Client, topics_of},
         tables::LONGEST,
     },
+    tasks::{Next, Task},
 };
+use anyhow::Context;
 use rocketmq_agent_domain::{
     desired::{Desired, ExpectedBroker},
     health::topics::is_of_users,
@@ -22,11 +24,9 @@ use std::{
     collections::BTreeMap,
     io,
     path::Path,
-    sync::Arc,
     time::{Duration, SystemTime},
 };
-use tokio::time::sleep;
-use tracing::{debug, warn};
+use tracing::warn;
 
 /// A broker needs several seconds from its start to its first copy.
 const EVERY: Duration = Duration::from_secs(1);
@@ -39,28 +39,46 @@ struct FormerTable {
     written: Option<SystemTime>,
 }
 
-pub(in crate::converge) async fn run(mut inputs: Inputs) {
-    let (client, mut members) = (Client::new(TIMEOUT), BTreeMap::<InstanceName, FormerTable>::new());
-    let elects =
-        |goal: &Arc<Goal>| goal.desired.instances.iter().flat_map(|it| &it.broker).any(|it| it.elections.is_some());
-    while inputs.goal.wait_for(elects).await.is_ok() {
-        let (goal, now) = (inputs.goal(&client), inputs.report.borrow().clone());
+pub(in crate::converge) struct FormerMasters {
+    inputs: Inputs,
+    client: Client,
+    members: BTreeMap<InstanceName, FormerTable>,
+}
+
+impl FormerMasters {
+    pub fn new(inputs: Inputs) -> Self {
+        Self { inputs, client: Client::new(TIMEOUT), members: BTreeMap::new() }
+    }
+}
+
+impl Task for FormerMasters {
+    async fn pass(&mut self) -> anyhow::Result<Next> {
+        let (goal, now) = (self.inputs.goal(&self.client), self.inputs.report.borrow().clone());
+        let mut next = Ok(Next::Dormant);
         for instance in &goal.desired.instances {
             let elected = instance.broker.as_ref().filter(|broker| broker.elections.is_some());
             let Some((expected, store)) = elected.zip(instance.launch.store.as_ref()) else { continue };
             let name = &instance.launch.instance;
             let seen = now.iter().flat_map(|now| &now.instances).find(|it| it.instance == *name);
-            let (role, table) = (seen.map(|it| it.role), members.entry(name.clone()).or_default());
-            let done = match role {
-                Some(Role::Slave) => table.hand_on(&client, &goal.desired, expected).await.map_err(anyhow::Error::from),
-                _ => table.read(&store.root, role == Some(Role::Master), inputs.account).await.map_err(Into::into),
+            let (role, table) = (seen.map(|it| it.role), self.members.entry(name.clone()).or_default());
+            let done = if role == Some(Role::Slave) {
+                table.hand_on(&self.client, &goal.desired, expected).await.context(name.clone())
+            } else {
+                // A new store has no table, nor has one that keeps it in RocksDB.
+                let read = table.read(&store.root, role == Some(Role::Master), self.inputs.account).await;
+                untrusted::if_there(read).map(drop).context(name.clone())
             };
-            if let Err(error) = done {
-                // Other parts of the agent report damaged tables and silent masters.
-                debug!(instance = %name, "{name}: its topics are not compared with those of its master: {error:#}");
-            }
+            next = next.and(done).map(|()| Next::After(EVERY));
         }
-        sleep(EVERY).await;
+        next
+    }
+
+    async fn event(&mut self) -> Option<()> {
+        self.inputs.goal.changed().await.ok()
+    }
+
+    fn is_silence(&self, error: &anyhow::Error) -> bool {
+        is_silence(error, self.inputs.report.borrow().as_ref().is_some_and(|it| it.ready))
     }
 }
 

@@ -4,26 +4,25 @@
 
 use super::{TIMEOUT, master};
 use crate::{
-    converge::{Goal, Jvm},
+    converge::{Goal, Jvm, ProcessTask},
     rocketmq::{
         masters::{MastersError, Metadata},
         remoting::Broker,
         users::Users,
     },
+    tasks::Next,
 };
 use rocketmq_agent_domain::{
-    desired::{Desired, ExpectedBroker},
+    desired::{Desired, ExpectedBroker, Instance},
     health::topics::is_of_users,
     rocketmq::acl::Generation,
     vocabulary::Role,
 };
 use std::{
     collections::BTreeSet,
-    sync::Arc,
     time::{Duration, Instant},
 };
-use tokio::time::sleep;
-use tracing::{debug, warn};
+use tracing::warn;
 
 const EVERY: Duration = Duration::from_secs(1);
 /// The pause is at least so many times as long as the last reading took, so that long tables cost little.
@@ -32,7 +31,7 @@ const SPARING: u32 = 50;
 const OUTDATED: Duration = Duration::from_secs(120);
 
 /// What a master had at the last reading.
-struct Estate {
+struct Snapshot {
     metadata: Metadata,
     users: Users,
     /// The users that differed on this member then. What a person changes here later must stay.
@@ -40,36 +39,34 @@ struct Estate {
     at: Instant,
 }
 
-pub(in crate::converge) async fn run(mut jvm: Jvm) {
-    let (name, mut estate) = (jvm.name.clone(), None::<Estate>);
-    let elects = |goal: &Arc<Goal>| {
-        let broker = goal.desired.instance(&name).and_then(|it| it.broker.as_ref());
-        !goal.waits && broker.is_some_and(|it| it.elections.is_some())
-    };
-    while jvm.inputs.goal.wait_for(elects).await.is_ok() {
-        let (goal, began, mut pause) = (jvm.inputs.goal(&jvm.client), Instant::now(), EVERY);
-        let Some((instance, expected)) = goal.desired.instance(&name).and_then(|it| Some((it, it.broker.as_ref()?)))
-        else {
-            continue;
-        };
+#[derive(Default)]
+pub(in crate::converge) struct StandbyTables(Option<Snapshot>);
+
+impl ProcessTask for StandbyTables {
+    fn applies(instance: &Instance) -> bool {
+        instance.broker.as_ref().is_some_and(|it| it.elections.is_some())
+    }
+
+    async fn pass(&mut self, jvm: &Jvm, goal: &Goal, instance: &Instance) -> anyhow::Result<Next> {
+        let (Some(expected), began) = (&instance.broker, Instant::now()) else { return Ok(Next::Never) };
         let own = jvm.broker(instance, TIMEOUT);
-        estate.take_if(|it| it.at.elapsed() > OUTDATED);
-        let done = match (jvm.is_reported(|it| it.role == Role::Master), &estate, master(&jvm, expected)) {
-            (true, Some(it), _) => it.give_to(&own, expected).await.map(|()| estate = None),
-            (false, _, Some(master)) => Estate::read(&master, &own, &goal.desired).await.map(|it| {
-                (estate, pause) = (Some(it), (began.elapsed() * SPARING).clamp(EVERY, OUTDATED / 4));
-            }),
-            _ => Ok(()),
-        };
-        if let Err(error) = done {
-            // Other parts of the agent report silent brokers.
-            debug!(instance = %name, "{name}: its tables are not compared: {:#}", anyhow::Error::from(error));
+        self.0.take_if(|it| it.at.elapsed() > OUTDATED);
+        match (jvm.is_reported(|it| it.role == Role::Master), &self.0, master(jvm, expected)) {
+            (true, Some(snapshot), _) => {
+                snapshot.give_to(&own, expected).await?;
+                self.0 = None;
+            }
+            (false, _, Some(master)) => {
+                self.0 = Some(Snapshot::read(&master, &own, &goal.desired).await?);
+                return Ok(Next::After((began.elapsed() * SPARING).clamp(EVERY, OUTDATED / 4)));
+            }
+            _ => {}
         }
-        sleep(pause).await;
+        Ok(Next::After(EVERY))
     }
 }
 
-impl Estate {
+impl Snapshot {
     async fn read(master: &Broker, own: &Broker, desired: &Desired) -> Result<Self, MastersError> {
         let (mut users, mut differing) = (Users::default(), BTreeSet::new());
         if let Some(acl) = desired.acl.as_ref().filter(|acl| acl.generation == Generation::Two) {

@@ -7,32 +7,36 @@ pub mod new_masters;
 pub(super) mod offsets;
 pub(super) mod outdated_topics;
 
-use super::Jvm;
-use crate::rocketmq::remoting::Broker;
+use super::{Goal, Jvm, ProcessTask};
+use crate::{rocketmq::remoting::Broker, tasks::Next};
 use rocketmq_agent_domain::{
-    desired::{ExpectedBroker, Partner},
+    desired::{ExpectedBroker, Instance, Partner},
     placement::MASTER_ID,
+    topology::Declared,
     vocabulary::Fact,
 };
-use std::time::Duration;
+use std::time::{Duration, Instant};
 
 const TIMEOUT: Duration = Duration::from_secs(5);
 
-pub(super) async fn run(mut jvm: Jvm) {
-    let mut comparison = None;
-    while let Some(goal) = jvm.round().await {
-        if let Some(instance) = goal.desired.instance(&jvm.name) {
-            declared::converge(&jvm, &goal.desired, instance, &mut comparison).await;
-            new_masters::converge(&jvm, &goal.desired, instance).await;
-        }
+#[derive(Default)]
+pub(super) struct Provisioning {
+    /// What the cluster file declared at the last comparison, and when that was.
+    comparison: Option<(Declared, Instant)>,
+}
+
+impl ProcessTask for Provisioning {
+    async fn pass(&mut self, jvm: &Jvm, goal: &Goal, instance: &Instance) -> anyhow::Result<Next> {
+        declared::converge(jvm, &goal.desired, instance, &mut self.comparison).await;
+        new_masters::converge(jvm, &goal.desired, instance).await.map(|()| Next::Event)
     }
 }
 
 /// Returns the other member that a NameServer lists as the master.
 pub(super) fn master_of<'e>(jvm: &Jvm, expected: &'e ExpectedBroker) -> Option<&'e Partner> {
-    let facts = jvm.facts()?;
-    let listed = facts.registered.values().filter_map(Fact::known).find_map(|all| all.get(&MASTER_ID))?;
-    expected.others().into_iter().find(|it| it.client_address.to_string() == *listed)
+    let listed =
+        jvm.fact(|it| it.registered.values().filter_map(Fact::known).find_map(|all| all.get(&MASTER_ID)).cloned())?;
+    expected.others().into_iter().find(|it| it.client_address.to_string() == listed)
 }
 
 fn master(jvm: &Jvm, expected: &ExpectedBroker) -> Option<Broker> {

@@ -24,7 +24,7 @@ use rocketmq_agent_domain::{
     vocabulary::{BrokerName, Role},
 };
 use std::fs;
-use tracing::{debug, info};
+use tracing::info;
 
 /// Notes that a broker starts on a store for the first time. The note stays until the broker has what others have.
 ///
@@ -90,19 +90,17 @@ pub(super) async fn has_users_of_others(jvm: &Jvm, desired: &Desired, instance: 
     has_them
 }
 
-pub(super) async fn converge(jvm: &Jvm, desired: &Desired, instance: &Instance) {
-    let (name, note) = (&jvm.name, mark::newcomer(&instance.launch));
+pub(super) async fn converge(jvm: &Jvm, desired: &Desired, instance: &Instance) -> anyhow::Result<()> {
+    let note = mark::newcomer(&instance.launch);
     // With a topic come sends. They would time out until a slave replicates. A slave needs its users before it is ready.
     let is_due = jvm.is_reported(|it| could_serve(it) || it.role == Role::Slave && it.answers);
-    let Some(broker) = instance.broker.as_ref().filter(|_| is_due && note.exists()) else {
-        return;
-    };
-    match complete(jvm, desired, instance, broker).await {
-        // If that fails, the next round finds that nothing is missing.
-        Ok(true) => drop(fs::remove_file(note).inspect(|()| jvm.inputs.changed.notify_one())),
-        Ok(false) => {}
-        Err(error) => debug!(instance = %name, "{name} has no topics yet: {:#}", anyhow::Error::from(error)),
+    if let Some(broker) = instance.broker.as_ref().filter(|_| is_due && note.exists())
+        && complete(jvm, desired, instance, broker).await?
+    {
+        fs::remove_file(&note).map_err(files::failed(files::Doing::Remove, &note))?;
+        jvm.inputs.changed.notify_one();
     }
+    Ok(())
 }
 
 /// Whether the broker's group has all that it should. It waits for the masters of all groups that count: one that is away might be the only one

@@ -4,16 +4,16 @@
 
 use super::{TIMEOUT, master};
 use crate::{
-    converge::{Jvm, resets::is_taken},
+    converge::{Goal, Jvm, ProcessTask, resets::is_taken},
     rocketmq::remoting::{Broker, RemotingError},
+    tasks::Next,
 };
 use rocketmq_agent_domain::{
     admission::{offsets::Offsets, rewind::queues},
+    desired::Instance,
     vocabulary::{Role, Version},
 };
 use std::time::{Duration, Instant};
-use tokio::time::sleep;
-use tracing::debug;
 
 const AFFECTED: Version = Version::new(5, 5, 0);
 /// The shortest and the longest pause. RocketMQ's own are 10 s for an elected group and 60 s for another.
@@ -21,23 +21,26 @@ const PAUSES: [Duration; 2] = [Duration::from_secs(10), Duration::from_secs(60)]
 /// Between these, the pause is so many times as long as the last copy took.
 const SPARING: u32 = 100;
 
-pub(in crate::converge) async fn run(mut jvm: Jvm) {
-    let mut copied = None;
-    while let Some(goal) = jvm.round().await {
-        let Some(instance) = goal.desired.instance(&jvm.name) else { continue };
+#[derive(Default)]
+pub(in crate::converge) struct OffsetCopy {
+    /// The master's offsets, if the slave had all of them after the last pass.
+    copied: Option<Offsets>,
+}
+
+impl ProcessTask for OffsetCopy {
+    fn applies(instance: &Instance) -> bool {
+        instance.launch.role != Role::Master
+    }
+
+    async fn pass(&mut self, jvm: &Jvm, _: &Goal, instance: &Instance) -> anyhow::Result<Next> {
+        let (before, began) = (self.copied.take(), Instant::now());
         let is_due = jvm.is_reported(|it| it.role == Role::Slave && it.version == Some(AFFECTED.as_reported().into()));
-        let Some(master) = instance.broker.as_ref().filter(|_| is_due).and_then(|it| master(&jvm, it)) else {
-            copied = None;
-            continue;
+        let Some(master) = instance.broker.as_ref().filter(|_| is_due).and_then(|it| master(jvm, it)) else {
+            return Ok(Next::Event);
         };
-        let (name, began) = (&jvm.name, Instant::now());
-        copied = copy(&master, &jvm.broker(instance, TIMEOUT), copied).await.unwrap_or_else(|error| {
-            // Other parts of the agent report silent brokers.
-            debug!(instance = %name, "{name}: its master's offsets are not copied: {error}");
-            None
-        });
-        let took = copied.as_ref().map_or(Duration::ZERO, |_| began.elapsed());
-        sleep((took * SPARING).clamp(PAUSES[0], PAUSES[1])).await;
+        self.copied = copy(&master, &jvm.broker(instance, TIMEOUT), before).await?;
+        let took = self.copied.as_ref().map_or(Duration::ZERO, |_| began.elapsed());
+        Ok(Next::After((took * SPARING).clamp(PAUSES[0], PAUSES[1])))
     }
 }
 

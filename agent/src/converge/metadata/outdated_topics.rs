@@ -2,7 +2,7 @@
 
 use super::TIMEOUT;
 use crate::{
-    converge::Jvm,
+    converge::{Goal, Jvm, ProcessTask},
     host::{clock, unprivileged},
     resend::Entry,
     rocketmq::{
@@ -15,6 +15,7 @@ use crate::{
         queues::{self, Queue},
     },
     sync::dispatched,
+    tasks::Next,
 };
 use rocketmq_agent_domain::{
     admission::{
@@ -27,35 +28,37 @@ use rocketmq_agent_domain::{
 };
 use std::{collections::BTreeMap, time::Duration};
 use tokio::time::sleep;
-use tracing::{debug, warn};
+use tracing::warn;
 
 /// The table of a ready slave is at most this old, in milliseconds.
 const SLAVES_LAG: u64 = 70_000;
 
-pub(in crate::converge) async fn run(mut jvm: Jvm) {
-    let (mut followed, mut is_done) = (None, false);
-    while let Some(goal) = jvm.round().await {
-        let has_files =
-            |it: &&Instance| it.broker.as_ref().is_some_and(|it| are_plain(&it.config) && !it.has_tables_in_rocksdb());
-        let Some(instance) = goal.desired.instance(&jvm.name).filter(has_files) else { continue };
-        let Some(store) = &instance.launch.store else { continue };
-        let is_current = if jvm.is_reported(|it| it.role == Role::Slave && it.is_ready()) {
-            is_done = false;
-            followed.replace(clock::now()).is_none()
-        } else if !is_done && jvm.is_reported(|it| it.role == Role::Master && it.answers) {
-            let done = restore(&jvm, &goal.desired, instance, store, followed).await;
-            // Other parts of the agent report silent brokers and bad disks.
-            is_done = done
-                .map_err(|error| debug!("{}: its topics are not compared with its log: {error:#}", jvm.name))
-                .is_ok();
-            is_done
-        } else {
-            false
-        };
+#[derive(Default)]
+pub(in crate::converge) struct HiddenTopics {
+    followed: Option<Timestamp>,
+    /// Its table was compared since it became the master.
+    is_done: bool,
+}
+
+impl ProcessTask for HiddenTopics {
+    fn applies(instance: &Instance) -> bool {
+        instance.broker.as_ref().is_some_and(|it| are_plain(&it.config) && !it.has_tables_in_rocksdb())
+    }
+
+    async fn pass(&mut self, jvm: &Jvm, goal: &Goal, instance: &Instance) -> anyhow::Result<Next> {
+        let Some(store) = &instance.launch.store else { return Ok(Next::Never) };
+        let mut is_current = false;
+        if jvm.is_reported(|it| it.role == Role::Slave && it.is_ready()) {
+            (self.is_done, is_current) = (false, self.followed.replace(clock::now()).is_none());
+        } else if !self.is_done && jvm.is_reported(|it| it.role == Role::Master && it.answers) {
+            restore(jvm, &goal.desired, instance, store, self.followed).await?;
+            (self.is_done, is_current) = (true, true);
+        }
         if is_current {
             // A copy that stays is compared once more.
             let _ = unprivileged::run(jvm.inputs.account, || first_topics::remove(&store.root));
         }
+        Ok(Next::Event)
     }
 }
 
@@ -72,14 +75,7 @@ async fn restore(
     while dispatched(&master.runtime_info().await?).is_some_and(|it| Some(it) < end) {
         sleep(Duration::from_secs(1)).await;
     }
-    let started = jvm
-        .inputs
-        .report
-        .borrow()
-        .iter()
-        .flat_map(|it| &it.instances)
-        .find(|it| it.pid == Some(jvm.pid))
-        .and_then(|it| it.started_at);
+    let started = jvm.report(|it| it.started_at).flatten();
     let (mut topics, log) = (master.topics().await?, LocalLog::new(store.commit_log.clone(), jvm.inputs.account));
     let election = followed.map(|at| {
         (Gap { time: Timestamp(at.0.saturating_sub(SLAVES_LAG))..clock::now(), is_exact: false }, topics.clone())

@@ -3,19 +3,27 @@
 //! effect.
 
 use crate::{
-    converge::{Jvm, TIMEOUT},
+    converge::{Goal, Jvm, ProcessTask, TIMEOUT},
     rocketmq::remoting::NameServer,
+    tasks::Next,
 };
-use tracing::{debug, info};
+use rocketmq_agent_domain::{desired::Instance, vocabulary::Role};
+use tracing::info;
 
-pub(in crate::converge) async fn run(mut jvm: Jvm) {
-    while let Some(goal) = jvm.round().await {
-        let Some(instance) = goal.desired.instance(&jvm.name).filter(|_| goal.desired.acting) else { continue };
-        match NameServer::new(&jvm.client, instance.address.to_string(), TIMEOUT).support_acting_masters().await {
-            Ok(true) => return info!("namesrv: names slaves in the place of lost masters"),
-            // One of another release waits for its restart.
-            Ok(false) => {}
-            Err(error) => debug!("namesrv: cannot be told to name slaves in the place of lost masters yet: {error}"),
+pub(in crate::converge) struct ActingMasters;
+
+impl ProcessTask for ActingMasters {
+    fn applies(instance: &Instance) -> bool {
+        instance.launch.role == Role::Namesrv
+    }
+
+    async fn pass(&mut self, jvm: &Jvm, goal: &Goal, instance: &Instance) -> anyhow::Result<Next> {
+        let namesrv = NameServer::new(&jvm.client, instance.address.to_string(), TIMEOUT);
+        // One of another release waits for its restart.
+        if !goal.desired.acting || !namesrv.support_acting_masters().await? {
+            return Ok(Next::Event);
         }
+        info!("namesrv: names slaves in the place of lost masters");
+        Ok(Next::Never)
     }
 }

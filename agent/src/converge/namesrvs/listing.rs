@@ -2,10 +2,13 @@
 //! ordered topics. Brokers take up to two minutes to notice a new NameServer. Nothing in RocketMQ copies ordered topics,
 //! so this task does. It asks nothing while all NameServers are known to be complete.
 
-use crate::converge::{Goal, TIMEOUT};
-use crate::rocketmq::{
-    acl,
-    remoting::{Client, NameServer, RemotingError},
+use crate::{
+    converge::{Goal, TIMEOUT},
+    rocketmq::{
+        acl,
+        remoting::{Client, NameServer, RemotingError},
+    },
+    tasks::{Next, Task},
 };
 use futures_util::future::join_all;
 use rocketmq_agent_domain::{desired::conf::address_list, health::listing::Listing, placement::MASTER_ID};
@@ -15,28 +18,41 @@ use std::{
     sync::Arc,
     time::Duration,
 };
-use tokio::{sync::watch, time::timeout};
+use tokio::sync::watch;
 use tracing::{debug, info};
 
 const EVERY: Duration = Duration::from_secs(2);
 
-/// Publishes to `listed` in the form of `namesrvAddr`.
-pub async fn run(mut goals: watch::Receiver<Arc<Goal>>, listed: watch::Sender<Arc<str>>) {
-    let mut listing = Listing::new(&goals.borrow().desired.namesrvs);
-    let client = Client::new(TIMEOUT);
-    loop {
-        let goal = Arc::clone(&goals.borrow_and_update());
-        let all = &goal.desired.namesrvs;
+pub struct NamesrvList {
+    goals: watch::Receiver<Arc<Goal>>,
+    /// In the form of `namesrvAddr`.
+    listed: watch::Sender<Arc<str>>,
+    listing: Listing,
+    client: Client,
+}
+
+impl NamesrvList {
+    pub fn new(goals: watch::Receiver<Arc<Goal>>, listed: watch::Sender<Arc<str>>) -> Self {
+        let listing = Listing::new(&goals.borrow().desired.namesrvs);
+        Self { goals, listed, listing, client: Client::new(TIMEOUT) }
+    }
+}
+
+impl Task for NamesrvList {
+    async fn pass(&mut self) -> anyhow::Result<Next> {
+        let goal = Arc::clone(&self.goals.borrow_and_update());
+        let (all, listing) = (&goal.desired.namesrvs, &mut self.listing);
         listing.follow(all);
         if !listing.is_settled() {
-            look(&client, &goal, &mut listing).await;
+            look(&self.client, &goal, listing).await;
         }
         let shown = all.iter().zip(&goal.public_namesrvs).filter(|(address, _)| listing.has(address));
-        listed.send_replace(address_list(&shown.map(|(_, public)| *public).collect::<Vec<_>>()).into());
-        let pause = if listing.is_settled() { Duration::MAX } else { EVERY };
-        if let Ok(Err(_)) = timeout(pause, goals.changed()).await {
-            return;
-        }
+        self.listed.send_replace(address_list(&shown.map(|(_, public)| *public).collect::<Vec<_>>()).into());
+        Ok(if listing.is_settled() { Next::Event } else { Next::Within(EVERY) })
+    }
+
+    async fn event(&mut self) -> Option<()> {
+        self.goals.changed().await.ok()
     }
 }
 

@@ -7,6 +7,7 @@ use crate::{
     peers::reach::{self, PortState, Reached, Target, dial},
     probe::Services,
     rocketmq::remoting::{Client, ClusterInfo, NameServer},
+    tasks::{Next, Task},
 };
 use futures_util::future::join_all;
 use rocketmq_agent_domain::{
@@ -26,17 +27,27 @@ use std::{
 };
 use tracing::{info, warn};
 
-pub(in crate::converge) async fn run(mut inputs: Inputs) {
-    let mut task = Task { client: Client::new(TIMEOUT), silent: BTreeMap::new() };
-    while let Some(goal) = inputs.round(&task.client).await {
-        let heard = heard(&goal.desired, &inputs.services.borrow());
-        task.listen(&goal, &heard).await;
-        let due = task.silent.iter().filter(|(_, it)| !it.over && it.since.elapsed() >= LOST_AFTER);
+impl Task for LostHosts {
+    const FIRST: Next = Next::Event;
+
+    async fn pass(&mut self) -> anyhow::Result<Next> {
+        let goal = self.inputs.goal(&self.client);
+        if goal.waits {
+            return Ok(Next::Dormant);
+        }
+        let heard = heard(&goal.desired, &self.inputs.services.borrow());
+        self.listen(&goal, &heard).await;
+        let due = self.silent.iter().filter(|(_, it)| !it.over && it.since.elapsed() >= LOST_AFTER);
         for host in due.map(|(host, _)| host.clone()).collect::<Vec<_>>() {
-            if task.is_lost(&host, &goal).await {
-                task.forget(&host, &goal.desired).await;
+            if self.is_lost(&host, &goal).await {
+                self.forget(&host, &goal.desired).await;
             }
         }
+        Ok(Next::Event)
+    }
+
+    async fn event(&mut self) -> Option<()> {
+        self.inputs.round().await
     }
 }
 
@@ -59,12 +70,17 @@ struct Silence {
     over: bool,
 }
 
-struct Task {
+pub(in crate::converge) struct LostHosts {
+    inputs: Inputs,
     client: Client,
     silent: BTreeMap<HostName, Silence>,
 }
 
-impl Task {
+impl LostHosts {
+    pub fn new(inputs: Inputs) -> Self {
+        Self { inputs, client: Client::new(TIMEOUT), silent: BTreeMap::new() }
+    }
+
     /// Opens one connection to every host that was not heard, and records which hosts are silent.
     async fn listen(&mut self, goal: &Goal, heard: &BTreeSet<HostName>) {
         let others = goal.agents.iter().filter(|(host, _)| !heard.contains(host));
