@@ -280,6 +280,8 @@ async fn a_figure_that_json_cannot_express_is_left_out() {
 
 #[tokio::test]
 async fn the_page_of_metrics_has_every_metric() {
+    let peers = rocketmq_agent::peers::Peers::new("vm1".parse().unwrap(), Vec::new());
+    std::sync::Arc::new(peers).keep_watch();
     let agent = Agent::start(Some(healthy("vm1"))).await;
     let metrics = agent.get("/metrics").await.body;
     let mut text = "# Metrics\n\n`/metrics` of every agent. [Monitoring](../operate/monitor.md) says how to use them. \

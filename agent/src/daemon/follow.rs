@@ -5,6 +5,7 @@ use crate::{
     control::{Apply, changed},
     host::clock,
     sync::{Ended, Handle, Plain},
+    tasks::{Next, Task},
 };
 use rocketmq_agent_domain::{
     cluster_file::is_same_file,
@@ -23,13 +24,17 @@ const AUTHOR: &str = "sync.follow";
 const APART: Duration = Duration::from_secs(3);
 
 /// Follows the file for as long as the agent runs. `shown` gets why it cannot.
-pub(super) async fn watch(
-    (mut file, poll): (Plain, Duration),
-    handle: Handle,
-    state_dir: PathBuf,
-    shown: watch::Sender<Option<Line>>,
-) {
-    loop {
+pub(super) struct FileFollower {
+    pub file: Plain,
+    pub poll: Duration,
+    pub handle: Handle,
+    pub state_dir: PathBuf,
+    pub shown: watch::Sender<Option<Line>>,
+}
+
+impl Task for FileFollower {
+    async fn pass(&mut self) -> anyhow::Result<Next> {
+        let Self { file, poll, handle, state_dir, shown } = self;
         let held = handle.view.borrow().held.clone();
         let voters = held.as_ref().map(|held| held.document().config_hosts().iter());
         let place = voters.and_then(|mut voters| voters.position(|host| host == handle.book.me()));
@@ -37,7 +42,7 @@ pub(super) async fn watch(
             sleep(APART * u32::try_from(place).unwrap_or_default()).await;
             let name = file.name().to_owned();
             let said = match file.read().await {
-                Ok(text) => offer(&handle, held, text, &name, state_dir.clone()).await.err(),
+                Ok(text) => offer(handle, held, text, &name, state_dir.clone()).await.err(),
                 Err(why) => Some(why),
             };
             let said = said.map(|why| text!("{name} is not followed: {why}", "没有跟随 {name}：{why}"));
@@ -46,7 +51,7 @@ pub(super) async fn watch(
                 shown.send_replace(said.map(Line::from));
             }
         }
-        sleep(poll).await;
+        Ok(Next::After(*poll))
     }
 }
 

@@ -75,8 +75,8 @@ impl Followers {
 
     /// Starts the tasks that follow this host's reports. Returns what they find of clients.
     pub fn watch(&self, report: &watch::Receiver<Option<Arc<HostReport>>>) -> watch::Receiver<Clients> {
-        tokio::spawn(self.lookout.clone().follow(report.clone()));
-        tokio::spawn(Arc::clone(&self.peers).keep_watch());
+        self.lookout.clone().follow(report.clone());
+        Arc::clone(&self.peers).keep_watch();
         clients::spawn(self.desired.subscribe(), report.clone())
     }
 

@@ -1,10 +1,13 @@
 //! Looks up the host names of the cluster file regularly, to notice a host with a new address. With a committed
 //! document, a person decides whether the address is right. A host that works from its own file takes the new address.
 
-use crate::config::{addresses, cluster::Cluster};
+use crate::{
+    config::{addresses, cluster::Cluster},
+    tasks::{self, Next, Task, table},
+};
 use rocketmq_agent_domain::{language::Text, vocabulary::Line};
 use std::time::Duration;
-use tokio::{sync::watch, task::spawn_blocking, time::sleep};
+use tokio::{sync::watch, task::spawn_blocking};
 
 const BETWEEN: Duration = Duration::from_secs(60);
 
@@ -17,7 +20,7 @@ impl Names {
     pub fn watch(cluster: &Cluster) -> Self {
         let cluster = watch::Sender::new(cluster.clone());
         let (found, changed) = watch::channel(Vec::new());
-        tokio::spawn(look(cluster.subscribe(), found));
+        tasks::spawn(table::NAMES, Resolver { clusters: cluster.subscribe(), changed: found });
         Self { cluster, changed }
     }
 
@@ -42,20 +45,26 @@ impl Names {
     }
 }
 
-async fn look(mut clusters: watch::Receiver<Cluster>, changed: watch::Sender<Vec<Text>>) {
-    loop {
-        let Cluster { text, placement, .. } = clusters.borrow_and_update().clone();
+struct Resolver {
+    clusters: watch::Receiver<Cluster>,
+    changed: watch::Sender<Vec<Text>>,
+}
+
+impl Task for Resolver {
+    async fn pass(&mut self) -> anyhow::Result<Next> {
+        let Cluster { text, placement, .. } = self.clusters.borrow_and_update().clone();
         let found =
             spawn_blocking(move || addresses::changed(&placement, &addresses::looked_up_again(&text, &placement)));
-        let found = found.await.unwrap_or_default();
-        changed.send_if_modified(|known| {
+        let found = found.await?;
+        self.changed.send_if_modified(|known| {
             let is_new = *known != found;
             *known = found;
             is_new
         });
-        tokio::select! {
-            next = clusters.changed() => if next.is_err() { return },
-            () = sleep(BETWEEN) => {}
-        }
+        Ok(Next::Within(BETWEEN))
+    }
+
+    async fn event(&mut self) -> Option<()> {
+        self.clusters.changed().await.ok()
     }
 }

@@ -15,6 +15,7 @@ use crate::{
     rollout::Order,
     support,
     sync::{self, Cuts, Joins, Logs, OwnReport, Plain, Shown},
+    tasks::{self, table},
 };
 use rocketmq_agent_domain::{
     health::report::HostReport,
@@ -53,7 +54,7 @@ impl Servers {
         let stop = watch::Sender::new(false);
         if let Some(address) = settings.agent_check {
             let (ports, published, stop) = (ports.clone(), published.clone(), stop.subscribe());
-            tokio::spawn(async move {
+            tasks::serve("agent-check", async move {
                 let listener = ports.listen(address, || http::bind(address)).await;
                 http::answer_agent_checks(listener, published, Limits::default(), stopped(stop)).await;
             });
@@ -63,13 +64,13 @@ impl Servers {
             let mut published = published.clone();
             published.door.is_local = false;
             let (ports, stop) = (ports.clone(), stop.subscribe());
-            tokio::spawn(async move {
+            tasks::serve("details", async move {
                 let listener = ports.listen(address, || http::bind(address)).await;
                 http::serve_over(listener, tls, published, Limits::default(), stopped(stop)).await;
             });
         }
         let (ports, stopping) = (ports.clone(), stop.subscribe());
-        let http = tokio::spawn(async move {
+        let http = tasks::serve("http", async move {
             let bound = async {
                 match listener {
                     Some(listener) => listener,
@@ -138,7 +139,7 @@ pub(super) fn serve_sync(
     let (orders, support) = (doors.take_orders(), support::for_other_hosts(config, doors.audit.clone()));
     let shown = Shown { logs: Some(logs), report: Some(own), orders: Some(orders), support: Some(support), joins };
     let (ports, handle) = (ports.clone(), synced.handle.clone());
-    tokio::spawn(async move {
+    tasks::serve("sync-port", async move {
         ports.listen(address, || sync::listen(address, handle.clone(), shown.clone())).await;
     });
 }
@@ -171,7 +172,7 @@ pub(super) async fn serve_control(
         notifier: notifier.clone(),
     };
     match control::bind(&settings.control_socket).await {
-        Ok(socket) => drop(tokio::spawn(control::serve(socket, doors.clone()))),
+        Ok(socket) => drop(tasks::serve("control", control::serve(socket, doors.clone()))),
         Err(error) => warn!("commands cannot reach this agent: {:#}", anyhow::Error::from(error)),
     }
     (ordered, doors)
@@ -184,7 +185,7 @@ pub(super) fn follow(settings: &Settings, synced: Option<&Synced>) -> watch::Rec
         && let Some(file) = Plain::new(source, &settings.state_dir)
     {
         let (handle, state_dir) = (synced.handle.clone(), settings.state_dir.clone());
-        tokio::spawn(follow::watch((file, source.poll), handle, state_dir, shown));
+        tasks::spawn(table::FOLLOW, follow::FileFollower { file, poll: source.poll, handle, state_dir, shown });
     }
     seen
 }

@@ -15,6 +15,7 @@ use crate::{
         settings::Settings,
     },
     peers::Peers,
+    tasks::{self, Next, Task, table},
 };
 use futures_util::future::join_all;
 use rocketmq_agent_domain::{
@@ -30,10 +31,7 @@ use std::{
     sync::Arc,
     time::{Duration, Instant},
 };
-use tokio::{
-    sync::{mpsc, watch},
-    time::{self, MissedTickBehavior},
-};
+use tokio::sync::{mpsc, watch};
 
 const EVERY: Duration = Duration::from_secs(15);
 
@@ -91,7 +89,11 @@ impl Notifier {
         let ((shown, failures), (tested, accepted)) = (watch::channel(Vec::new()), mpsc::unbounded_channel());
         let notifier = Self { file: settings.notify_file.clone(), peers, report, failures, tested };
         let dispatcher = Dispatcher::new(&settings.notify_file, &settings.state_dir);
-        tokio::spawn(notifier.clone().run(dispatcher, shown, accepted));
+        let (due, cluster) = (Instant::now() + EVERY, None);
+        tasks::spawn(
+            table::NOTIFY,
+            Notifications { notifier: notifier.clone(), dispatcher, shown, accepted, due, cluster },
+        );
         notifier
     }
 
@@ -117,34 +119,42 @@ impl Notifier {
         let accepted = |target: &Target| drop(self.tested.send(target.key.clone()));
         Ok(Some(send_to_all(&receivers, |format| plain(&cluster, text, format), accepted).await))
     }
+}
 
-    async fn run(
-        self,
-        mut dispatcher: Dispatcher,
-        shown: watch::Sender<Vec<Cause>>,
-        mut accepted: mpsc::UnboundedReceiver<String>,
-    ) {
-        let mut rounds = time::interval_at(time::Instant::now() + EVERY, EVERY);
-        rounds.set_missed_tick_behavior(MissedTickBehavior::Delay);
-        let mut cluster: Option<ClusterReport> = None;
-        loop {
-            // All arms are cancel-safe: each takes its event and handles it without waiting for another arm.
-            tokio::select! {
-                _ = rounds.tick() => {
-                    let own = self.report.borrow().clone().filter(|own| own.config.notifies);
-                    cluster = match own {
-                        Some(own) => Some(self.peers.cluster(&own).await),
-                        None => None,
-                    };
-                }
-                Some(ended) = dispatcher.next_ended() => dispatcher.note(ended, Instant::now()),
-                Some(key) = accepted.recv() => dispatcher.forgive(&key),
-            }
-            if let Some(cluster) = &cluster {
-                dispatcher.look(cluster, Instant::now());
-            }
-            shown.send_replace(if cluster.is_some() { dispatcher.failures() } else { Vec::new() });
+struct Notifications {
+    notifier: Notifier,
+    dispatcher: Dispatcher,
+    shown: watch::Sender<Vec<Cause>>,
+    /// The receivers that have accepted a test message.
+    accepted: mpsc::UnboundedReceiver<String>,
+    /// When the other hosts are asked next.
+    due: Instant,
+    cluster: Option<ClusterReport>,
+}
+
+impl Task for Notifications {
+    async fn pass(&mut self) -> anyhow::Result<Next> {
+        if Instant::now() >= self.due {
+            self.due = Instant::now() + EVERY;
+            let own = self.notifier.report.borrow().clone().filter(|own| own.config.notifies);
+            self.cluster = match own {
+                Some(own) => Some(self.notifier.peers.cluster(&own).await),
+                None => None,
+            };
         }
+        if let Some(cluster) = &self.cluster {
+            self.dispatcher.look(cluster, Instant::now());
+        }
+        self.shown.send_replace(if self.cluster.is_some() { self.dispatcher.failures() } else { Vec::new() });
+        Ok(Next::Within(self.due.saturating_duration_since(Instant::now())))
+    }
+
+    async fn event(&mut self) -> Option<()> {
+        tokio::select! {
+            Some(ended) = self.dispatcher.next_ended() => self.dispatcher.note(ended, Instant::now()),
+            key = self.accepted.recv() => self.dispatcher.forgive(&key?),
+        }
+        Some(())
     }
 }
 

@@ -7,7 +7,12 @@ mod runner;
 mod trial;
 pub mod undrain;
 
-use crate::{admission::Admission, control::Doors, peers::Peers};
+use crate::{
+    admission::Admission,
+    control::Doors,
+    peers::Peers,
+    tasks::{self, table},
+};
 use rocketmq_agent_domain::health::report::{HostReport, OperationReport};
 use std::sync::Arc;
 use tokio::sync::watch;
@@ -21,9 +26,13 @@ pub fn spawn(
 ) -> watch::Receiver<Vec<OperationReport>> {
     let (shown, seen) = watch::channel(Vec::new());
     if let Some(handle) = doors.sync.clone() {
-        tokio::spawn(trial::watch(handle.clone(), doors.audit.clone()));
-        tokio::spawn(repairs::run(doors.orders.clone(), Arc::clone(&admission), report.clone()));
-        tokio::spawn(runner::Runner::new(doors, handle, peers, admission, shown).run(report));
+        tasks::spawn(table::TRIAL, trial::TrialWatch::new(handle.clone(), doors.audit.clone()));
+        let (orders, history) = (doors.orders.clone(), Default::default());
+        tasks::spawn(
+            table::REPAIRS,
+            repairs::Repairs { orders, admission: Arc::clone(&admission), reports: report, history },
+        );
+        tasks::spawn(table::OPERATIONS, runner::Runner::new(doors, handle, peers, admission, shown));
     }
     seen
 }

@@ -5,6 +5,7 @@
 use crate::{
     admission::Admission,
     rollout::{ByHand, Order, Progress, Wanted},
+    tasks::{Next, Task},
 };
 use rocketmq_agent_domain::{
     admission::finding::QUEUES_DIFFER,
@@ -19,40 +20,41 @@ use std::{
     sync::Arc,
     time::{Duration, Instant},
 };
-use tokio::{
-    sync::{mpsc, watch},
-    time::sleep,
-};
-use tracing::{info, warn};
+use tokio::sync::{mpsc, watch};
+use tracing::info;
 
 /// The pause after the gate has refused.
 const PAUSE: Duration = Duration::from_secs(15);
 /// The pause before the same difference causes another restart.
 const AGAIN: Duration = Duration::from_secs(3600);
 
-pub(super) async fn run(
-    orders: mpsc::Sender<Order>,
-    admission: Arc<Admission>,
-    mut reports: watch::Receiver<Option<Arc<HostReport>>>,
-) {
-    let mut restarts = BTreeMap::<InstanceName, (Cause, Instant)>::new();
-    while reports.changed().await.is_ok() {
-        let Some(report) = reports.borrow_and_update().clone() else { continue };
+pub(super) struct Repairs {
+    pub orders: mpsc::Sender<Order>,
+    pub admission: Arc<Admission>,
+    pub reports: watch::Receiver<Option<Arc<HostReport>>>,
+    /// Why and when each instance was last restarted.
+    pub history: BTreeMap<InstanceName, (Cause, Instant)>,
+}
+
+impl Task for Repairs {
+    async fn pass(&mut self) -> anyhow::Result<Next> {
+        let Some(report) = self.reports.borrow_and_update().clone() else { return Ok(Next::Event) };
         let due = report.instances.iter().find_map(|it| {
             let found = it.warnings.iter().find(|it| QUEUES_DIFFER.is(it))?;
-            let is_new = restarts.get(&it.instance).is_none_or(|(last, at)| last != found || at.elapsed() >= AGAIN);
+            let is_new = self.history.get(&it.instance).is_none_or(|(last, at)| last != found || at.elapsed() >= AGAIN);
             is_new.then_some((&it.instance, found, found.values.get("topics")?))
         });
-        let Some((name, found, topics)) = due else { continue };
-        match admission.revoke(name) {
-            Ok(()) if restart(&orders, name, reports.clone()).await => {
-                info!(instance = %name, "{name} was restarted to repair its queues of {topics}");
-                restarts.insert(name.clone(), (found.clone(), Instant::now()));
-            }
-            Ok(()) => {}
-            Err(error) => warn!(instance = %name, "{name}: {:#}", anyhow::Error::from(error)),
+        let Some((name, found, topics)) = due else { return Ok(Next::Event) };
+        self.admission.revoke(name)?;
+        if restart(&self.orders, name, self.reports.clone()).await {
+            info!(instance = %name, "{name} was restarted to repair its queues of {topics}");
+            self.history.insert(name.clone(), (found.clone(), Instant::now()));
         }
-        sleep(PAUSE).await;
+        Ok(Next::After(PAUSE))
+    }
+
+    async fn event(&mut self) -> Option<()> {
+        self.reports.changed().await.ok()
     }
 }
 

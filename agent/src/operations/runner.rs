@@ -14,6 +14,7 @@ use crate::{
     peers::Peers,
     rollout::{self, ByHand, Progress, Wanted},
     sync::Handle,
+    tasks::{Next, Task},
 };
 use rocketmq_agent_domain::{
     health::{
@@ -39,10 +40,7 @@ use std::{
     sync::Arc,
     time::{Duration, Instant},
 };
-use tokio::{
-    sync::{mpsc, watch},
-    time::{sleep, timeout},
-};
+use tokio::sync::{mpsc, watch};
 use tracing::info;
 
 const AUTHOR: &str = "rocketmq-agent";
@@ -78,6 +76,24 @@ struct Run {
     proposal: Option<(Instant, Option<Text>)>,
 }
 
+impl Task for Runner {
+    async fn pass(&mut self) -> anyhow::Result<Next> {
+        let (own, held) = (self.doors.report.borrow_and_update().clone(), self.handle.view.borrow().held.clone());
+        if let Some((own, held)) = own.zip(held) {
+            self.look(&own, &held).await;
+        }
+        Ok(match self.runs.values().all(|run| finding::DRAINED.is(&run.waits.0)) {
+            true if self.runs.is_empty() => Next::Event,
+            true => Next::Within(REST),
+            false => Next::After(PAUSE),
+        })
+    }
+
+    async fn event(&mut self) -> Option<()> {
+        self.doors.report.changed().await.ok()
+    }
+}
+
 impl Runner {
     pub fn new(
         doors: Doors,
@@ -87,22 +103,6 @@ impl Runner {
         shown: watch::Sender<Vec<OperationReport>>,
     ) -> Self {
         Self { doors, handle, peers, admission, began: Instant::now(), latest: None, runs: BTreeMap::new(), shown }
-    }
-
-    pub async fn run(mut self, mut reports: watch::Receiver<Option<Arc<HostReport>>>) {
-        loop {
-            let (own, held) = (reports.borrow_and_update().clone(), self.handle.view.borrow().held.clone());
-            if let Some((own, held)) = own.zip(held) {
-                self.look(&own, &held).await;
-            }
-            if self.runs.values().any(|run| !finding::DRAINED.is(&run.waits.0)) {
-                sleep(PAUSE).await;
-            } else if let Ok(Err(_)) =
-                timeout(if self.runs.is_empty() { Duration::MAX } else { REST }, reports.changed()).await
-            {
-                return;
-            }
-        }
     }
 
     async fn look(&mut self, own: &HostReport, held: &Entry) {

@@ -7,13 +7,13 @@ use crate::{
     host::clock,
     rocketmq::downgrade,
     sync::{Ended, Handle, proposal},
+    tasks::{Next, Task},
 };
 use rocketmq_agent_domain::register::{
     ChangeOutcome, Entry,
     document::{Change, Countdown, Document},
 };
 use std::time::{Duration, Instant};
-use tokio::time::sleep;
 use tracing::{info, warn};
 
 /// The longest wait before checking again, because somebody may set the clock meanwhile.
@@ -24,27 +24,34 @@ const APART: Duration = Duration::from_secs(3);
 const PAUSE: Duration = Duration::from_secs(5);
 
 /// Watches the document in force for as long as the agent runs.
-pub(super) async fn watch(handle: Handle, audit: Audit) {
-    let (mut view, mut countdown, began) = (handle.view.clone(), Countdown::default(), Instant::now());
-    loop {
-        let held = view.borrow_and_update().held.clone();
-        let rest = held.as_ref().and_then(|entry| rest(entry, &handle, &mut countdown, began.elapsed()));
-        match (held, rest) {
-            (Some(held), Some(Duration::ZERO)) => {
-                if handle.has_majority().await {
-                    revert(&handle, &held, &audit).await;
-                }
-                sleep(PAUSE).await;
-            }
-            (_, rest) => {
-                let over = rest.map_or(LONGEST_WAIT, |rest| rest.min(LONGEST_WAIT));
-                // Both are cancel-safe.
-                tokio::select! {
-                    changed = view.changed() => if changed.is_err() { return },
-                    () = sleep(over) => {}
-                }
-            }
+pub(super) struct TrialWatch {
+    handle: Handle,
+    audit: Audit,
+    countdown: Countdown,
+    began: Instant,
+}
+
+impl TrialWatch {
+    pub fn new(handle: Handle, audit: Audit) -> Self {
+        Self { handle, audit, countdown: Countdown::default(), began: Instant::now() }
+    }
+}
+
+impl Task for TrialWatch {
+    async fn pass(&mut self) -> anyhow::Result<Next> {
+        let Some(held) = self.handle.view.borrow_and_update().held.clone() else { return Ok(Next::Event) };
+        let rest = rest(&held, &self.handle, &mut self.countdown, self.began.elapsed()).unwrap_or(LONGEST_WAIT);
+        if !rest.is_zero() {
+            return Ok(Next::Within(rest.min(LONGEST_WAIT)));
         }
+        if self.handle.has_majority().await {
+            revert(&self.handle, &held, &self.audit).await;
+        }
+        Ok(Next::After(PAUSE))
+    }
+
+    async fn event(&mut self) -> Option<()> {
+        self.handle.view.changed().await.ok()
     }
 }
 

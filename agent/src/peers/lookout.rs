@@ -7,6 +7,7 @@ use crate::{
         acl,
         remoting::{Broker, Client, ClusterInfo, NameServer, RemotingError},
     },
+    tasks::{self, Next, Task, table},
 };
 use futures_util::future::{join, join_all};
 use rocketmq_agent_domain::{
@@ -29,7 +30,7 @@ use std::{
     sync::{Arc, Mutex, MutexGuard, PoisonError},
     time::{Duration, Instant},
 };
-use tokio::{sync::watch, time::sleep};
+use tokio::sync::watch;
 
 /// The time limit for one answer.
 const TIMEOUT: Duration = Duration::from_secs(2);
@@ -112,17 +113,8 @@ impl Lookout {
     }
 
     /// Looks at the hosts that this host's reports suspect, until the reports end. That dates the loss of a host.
-    pub async fn follow(self, mut reports: watch::Receiver<Option<Arc<HostReport>>>) {
-        loop {
-            let report = reports.borrow_and_update().clone();
-            let suspects = report.map(|report| self.state().seats.suspects(&report)).unwrap_or_default();
-            suspects.iter().for_each(|host| drop(self.look(host)));
-            if !suspects.is_empty() && reports.has_changed().is_ok() {
-                sleep(EVERY).await;
-            } else if reports.changed().await.is_err() {
-                return;
-            }
-        }
+    pub fn follow(self, reports: watch::Receiver<Option<Arc<HostReport>>>) {
+        tasks::spawn(table::LOOKOUT, SuspectWatch { lookout: self, reports });
     }
 
     /// Returns the sightings of these hosts. It waits only for a host without a recent one, and for one time limit.
@@ -244,6 +236,24 @@ fn routed(mut it: Sighted, seat: &Seat, routes: &[ClusterInfo]) -> Sighted {
         it.role = if id == MASTER_ID { Role::Master } else { Role::Slave };
     }
     it
+}
+
+struct SuspectWatch {
+    lookout: Lookout,
+    reports: watch::Receiver<Option<Arc<HostReport>>>,
+}
+
+impl Task for SuspectWatch {
+    async fn pass(&mut self) -> anyhow::Result<Next> {
+        let report = self.reports.borrow_and_update().clone();
+        let suspects = report.map(|report| self.lookout.state().seats.suspects(&report)).unwrap_or_default();
+        suspects.iter().for_each(|host| drop(self.lookout.look(host)));
+        Ok(if suspects.is_empty() { Next::Event } else { Next::After(EVERY) })
+    }
+
+    async fn event(&mut self) -> Option<()> {
+        self.reports.changed().await.ok()
+    }
 }
 
 #[cfg(test)]

@@ -8,6 +8,7 @@ pub mod reach;
 use crate::{
     host::{clock, web},
     sync::{LinkError, RemoteReports},
+    tasks::{self, Next, Task, table},
 };
 use futures_util::future::join_all;
 use lookout::Lookout;
@@ -164,15 +165,8 @@ impl Peers {
 
     /// Asks now and then, so that a silence is dated from its start and not from the first `status`. In a large cluster
     /// that would cost too much.
-    pub async fn keep_watch(self: Arc<Self>) {
-        const EVERY: Duration = Duration::from_secs(30);
-        const MOST_HOSTS: usize = 16;
-        loop {
-            tokio::time::sleep(EVERY).await;
-            if (2..=MOST_HOSTS).contains(&{ lock(&self.state).hosts.len() }) {
-                self.round();
-            }
-        }
+    pub fn keep_watch(self: Arc<Self>) {
+        tasks::spawn(table::PEERS, self);
     }
 
     /// Returns what each of the other hosts' agents reports now.
@@ -363,4 +357,16 @@ fn words(body: &[u8]) -> Line {
     let json: Option<serde_json::Value> = serde_json::from_slice(body).ok();
     let words = json.as_ref().and_then(|json| json.get("error")?.as_str()).unwrap_or_default();
     Line::excerpt(words)
+}
+
+impl Task for Arc<Peers> {
+    const FIRST: Next = Next::After(Duration::from_secs(30));
+
+    async fn pass(&mut self) -> anyhow::Result<Next> {
+        const MOST_HOSTS: usize = 16;
+        if (2..=MOST_HOSTS).contains(&{ lock(&self.state).hosts.len() }) {
+            self.round();
+        }
+        Ok(Self::FIRST)
+    }
 }

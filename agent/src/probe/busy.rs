@@ -1,12 +1,13 @@
 //! Follows the logs in which this host's masters note refused requests. It sends them no request while all is well.
 
-use super::{TIMEOUT, clients::Post};
+use super::{
+    TIMEOUT,
+    clients::{ClientWatch, Post},
+};
 use crate::{
     host::{clock, untrusted},
-    rocketmq::{
-        acl,
-        remoting::{Broker, Client},
-    },
+    rocketmq::{acl, remoting::Broker},
+    tasks::table::{self, Job},
 };
 use rocketmq_agent_domain::{
     desired::Instance,
@@ -47,22 +48,30 @@ struct Watch {
     episode: Option<Episode>,
 }
 
-pub(super) async fn run(mut post: Post) {
-    let (client, mut watches) = (Client::new(TIMEOUT), BTreeMap::<InstanceName, Watch>::new());
-    while let Some((desired, report)) = post.after(EVERY).await {
+#[derive(Default)]
+pub(super) struct BusyWatch {
+    watches: BTreeMap<InstanceName, Watch>,
+}
+
+impl ClientWatch for BusyWatch {
+    const JOB: Job = table::BUSY;
+    const EVERY: Duration = EVERY;
+
+    async fn pass(&mut self, Post { desired, report, client, clients }: Post<'_>) {
+        let Self { watches } = self;
         // A slave gives every send the same answer.
         let masters = report.instances.iter().filter(|it| it.role == Role::Master);
         let masters = Vec::from_iter(masters.filter_map(|it| desired.instance(&it.instance)));
         watches.retain(|name, _| masters.iter().any(|it| it.launch.instance == *name));
         for it in masters {
             let master = || {
-                acl::renew(&client, &desired);
-                Broker::new(&client, it.address.to_string(), TIMEOUT)
+                acl::renew(client, desired);
+                Broker::new(client, it.address.to_string(), TIMEOUT)
             };
             watches.entry(it.launch.instance.clone()).or_default().look(it, master).await;
         }
         let found = watches.iter().filter_map(|(name, it)| Some((name.clone(), it.episode?.warning(clock::in_words))));
-        post.clients.send_modify(|all| all.refusals = found.collect());
+        clients.send_modify(|all| all.refusals = found.collect());
     }
 }
 

@@ -1,7 +1,11 @@
 //! Watches what the clients of this host's brokers get: backlogs, routes and refusals. Each watch has its own pace and its
 //! own connections, so none delays the probe's rounds.
 
-use super::{buffers, busy, consumers, spin, topic_routes};
+use super::{TIMEOUT, buffers, busy, consumers, spin, topic_routes};
+use crate::{
+    rocketmq::remoting::Client,
+    tasks::{self, Next, Task, table::Job},
+};
 use rocketmq_agent_domain::{
     desired::Desired,
     health::{
@@ -12,7 +16,7 @@ use rocketmq_agent_domain::{
     vocabulary::{Cause, InstanceName, Role, Size},
 };
 use std::{collections::BTreeMap, sync::Arc, time::Duration};
-use tokio::{sync::watch, time::sleep};
+use tokio::sync::watch;
 
 /// What is known of the clients of each broker.
 #[derive(Debug, Default)]
@@ -26,20 +30,50 @@ pub struct Clients {
     pub(super) low_limits: BTreeMap<u32, Size>,
 }
 
-/// What each watch reads and writes.
-#[derive(Clone)]
-pub(super) struct Post {
-    desired: watch::Receiver<Arc<Desired>>,
-    report: watch::Receiver<Option<Arc<HostReport>>>,
-    pub(super) clients: watch::Sender<Clients>,
+/// What each watch reads and writes in one pass.
+pub(super) struct Post<'p> {
+    pub desired: &'p Desired,
+    pub report: &'p HostReport,
+    pub client: &'p Client,
+    pub clients: &'p watch::Sender<Clients>,
 }
 
-impl Post {
-    /// Returns the goal and the report after a pause; `None` when nobody wants results any more.
-    pub(super) async fn after(&mut self, pause: Duration) -> Option<(Arc<Desired>, Arc<HostReport>)> {
-        sleep(pause).await;
-        let report = self.report.wait_for(Option::is_some).await.ok()?.clone()?;
-        (!self.clients.is_closed()).then(|| (Arc::clone(&self.desired.borrow()), report))
+pub(super) trait ClientWatch: Default + Send + 'static {
+    const JOB: Job;
+    const EVERY: Duration;
+
+    fn pass(&mut self, post: Post<'_>) -> impl Future<Output = ()> + Send;
+}
+
+#[derive(Clone)]
+struct Channels {
+    desired: watch::Receiver<Arc<Desired>>,
+    report: watch::Receiver<Option<Arc<HostReport>>>,
+    clients: watch::Sender<Clients>,
+}
+
+impl Channels {
+    fn spawn<W: ClientWatch>(&self) {
+        tasks::spawn(W::JOB, Watcher { channels: self.clone(), client: Client::new(TIMEOUT), watch: W::default() });
+    }
+}
+
+struct Watcher<W> {
+    channels: Channels,
+    client: Client,
+    watch: W,
+}
+
+impl<W: ClientWatch> Task for Watcher<W> {
+    const FIRST: Next = Next::After(W::EVERY);
+
+    async fn pass(&mut self) -> anyhow::Result<Next> {
+        let Channels { desired, report, clients } = &self.channels;
+        let (desired, report) = (Arc::clone(&desired.borrow()), report.borrow().clone());
+        if let Some(report) = &report {
+            self.watch.pass(Post { desired: &desired, report, client: &self.client, clients }).await;
+        }
+        Ok(Self::FIRST)
     }
 }
 
@@ -48,12 +82,12 @@ pub fn spawn(
     report: watch::Receiver<Option<Arc<HostReport>>>,
 ) -> watch::Receiver<Clients> {
     let (clients, seen) = watch::channel(Clients::default());
-    let post = Post { desired, report, clients };
-    tokio::spawn(consumers::run(post.clone()));
-    tokio::spawn(topic_routes::run(post.clone()));
-    tokio::spawn(spin::run(post.clone()));
-    tokio::spawn(buffers::run(post.clone()));
-    tokio::spawn(busy::run(post));
+    let channels = Channels { desired, report, clients };
+    channels.spawn::<consumers::BacklogWatch>();
+    channels.spawn::<topic_routes::RouteWatch>();
+    channels.spawn::<spin::SpinWatch>();
+    channels.spawn::<buffers::BufferWatch>();
+    channels.spawn::<busy::BusyWatch>();
     seen
 }
 

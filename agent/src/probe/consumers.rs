@@ -3,13 +3,16 @@
 
 use super::{
     TIMEOUT,
-    clients::{Post, has_clients},
+    clients::{ClientWatch, Post, has_clients},
     survey::Survey,
 };
-use crate::rocketmq::{
-    acl,
-    remoting::{Broker, Client},
-    routes::Atlas,
+use crate::{
+    rocketmq::{
+        acl,
+        remoting::{Broker, Client},
+        routes::Atlas,
+    },
+    tasks::table::{self, Job},
 };
 use rocketmq_agent_domain::{
     desired::Desired,
@@ -32,24 +35,31 @@ struct Watch {
     read_to: Option<u64>,
 }
 
-pub(super) async fn run(mut post: Post) {
-    let (client, mut watches) = (Client::new(TIMEOUT), BTreeMap::<InstanceName, Watch>::new());
-    let mut declared = Declared::default();
-    while let Some((desired, report)) = post.after(EVERY).await {
-        if desired.declared != declared {
+#[derive(Default)]
+pub(super) struct BacklogWatch {
+    watches: BTreeMap<InstanceName, Watch>,
+    declared: Declared,
+}
+
+impl ClientWatch for BacklogWatch {
+    const JOB: Job = table::BACKLOGS;
+    const EVERY: Duration = EVERY;
+
+    async fn pass(&mut self, Post { desired, report, client, clients }: Post<'_>) {
+        let Self { watches, declared } = self;
+        if desired.declared != *declared {
             declared.clone_from(&desired.declared);
             watches.values_mut().for_each(|it| it.read_to = None);
         }
         let brokers = Vec::from_iter(report.instances.iter().filter(|it| has_clients(it)));
         let is_kept = |name: &InstanceName| brokers.iter().any(|it| it.instance == *name);
         watches.retain(|name, _| is_kept(name));
-        post.clients.send_modify(|all| all.backlogs.retain(|name, _| is_kept(name)));
+        clients.send_modify(|all| all.backlogs.retain(|name, _| is_kept(name)));
         for it in &brokers {
             let new = || Watch { survey: Survey::gentle(), read_to: None };
-            if let Some(found) =
-                watches.entry(it.instance.clone()).or_insert_with(new).look(&client, &desired, it).await
+            if let Some(found) = watches.entry(it.instance.clone()).or_insert_with(new).look(client, desired, it).await
             {
-                post.clients.send_modify(|all| drop(all.backlogs.insert(it.instance.clone(), found)));
+                clients.send_modify(|all| drop(all.backlogs.insert(it.instance.clone(), found)));
             }
         }
     }

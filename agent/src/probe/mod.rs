@@ -25,6 +25,7 @@ pub mod topic_routes;
 mod topics;
 mod users;
 
+use crate::tasks::{self, Next, Task, table};
 use rocketmq_agent_domain::{
     desired::Desired,
     health::{
@@ -39,10 +40,7 @@ use std::{
     sync::Arc,
     time::Duration,
 };
-use tokio::{
-    sync::{Notify, watch},
-    time,
-};
+use tokio::sync::{Notify, watch};
 
 /// The time limit for one answer. A broker that needs longer for a few figures is unhealthy.
 const TIMEOUT: Duration = Duration::from_secs(3);
@@ -81,20 +79,23 @@ pub fn spawn(
     let (rounds, counted) = watch::channel(());
     let (master, master_seen) =
         watch::channel(Fact::Unknown(text!("no NameServer has been asked yet", "还没有询问过 NameServer")));
-    tokio::spawn(probe(desired, pids, changed, services, rounds, master));
+    tasks::spawn(table::PROBE, Probe { prober: Prober::default(), desired, pids, changed, services, rounds, master });
     (seen, counted, master_seen)
 }
 
-async fn probe(
-    mut desired: watch::Receiver<Arc<Desired>>,
-    mut pids: watch::Receiver<Pids>,
+struct Probe {
+    prober: Prober,
+    desired: watch::Receiver<Arc<Desired>>,
+    pids: watch::Receiver<Pids>,
     changed: Changed,
     services: watch::Sender<Services>,
     rounds: watch::Sender<()>,
     master: watch::Sender<Fact<bool>>,
-) {
-    let mut prober = Prober::default();
-    loop {
+}
+
+impl Task for Probe {
+    async fn pass(&mut self) -> anyhow::Result<Next> {
+        let Self { prober, desired, pids, services, rounds, master, .. } = self;
         let goal = Arc::clone(&desired.borrow_and_update());
         let running = pids.borrow_and_update().clone();
         let (found, has_master) = prober.round(&goal, &running).await;
@@ -110,13 +111,16 @@ async fn probe(
             differs
         });
         rounds.send_replace(());
-        // Cancel-safe: both watches keep their change for the next round.
+        Ok(Next::Within(if settled { LATER } else { SOON }))
+    }
+
+    async fn event(&mut self) -> Option<()> {
         tokio::select! {
-            changed = pids.changed() => if changed.is_err() { return },
-            changed = desired.changed() => if changed.is_err() { return },
-            () = changed.notified() => prober.forget_configs(),
-            () = time::sleep(if settled { LATER } else { SOON }) => {}
+            changed = self.pids.changed() => changed.ok()?,
+            changed = self.desired.changed() => changed.ok()?,
+            () = self.changed.notified() => self.prober.forget_configs(),
         }
+        Some(())
     }
 }
 

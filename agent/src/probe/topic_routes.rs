@@ -3,12 +3,15 @@
 
 use super::{
     TIMEOUT,
-    clients::{Post, has_clients},
+    clients::{ClientWatch, Post, has_clients},
 };
-use crate::rocketmq::{
-    acl,
-    remoting::{Broker, Client},
-    routes::{Atlas, Table},
+use crate::{
+    rocketmq::{
+        acl,
+        remoting::{Broker, Client},
+        routes::{Atlas, Table},
+    },
+    tasks::table::{self, Job},
 };
 use rocketmq_agent_domain::{
     desired::Desired,
@@ -38,12 +41,20 @@ struct Look {
     troubles: Troubles,
 }
 
-pub(super) async fn run(mut post: Post) {
-    let (client, mut looks) = (Client::new(TIMEOUT), BTreeMap::<InstanceName, Look>::new());
-    while let Some((desired, report)) = post.after(SOON).await {
+#[derive(Default)]
+pub(super) struct RouteWatch {
+    looks: BTreeMap<InstanceName, Look>,
+}
+
+impl ClientWatch for RouteWatch {
+    const JOB: Job = table::ROUTES;
+    const EVERY: Duration = SOON;
+
+    async fn pass(&mut self, Post { desired, report, client, clients }: Post<'_>) {
+        let Self { looks } = self;
         let brokers = Vec::from_iter(report.instances.iter().filter(|it| has_clients(it)));
         looks.retain(|name, _| brokers.iter().any(|it| it.instance == *name));
-        post.clients.send_modify(|all| all.topics.retain(|name, _| looks.contains_key(name)));
+        clients.send_modify(|all| all.topics.retain(|name, _| looks.contains_key(name)));
         for it in brokers {
             let state = (it.is_ready(), it.access.permission);
             let new = || Look { state, next: Instant::now(), troubles: Troubles::new() };
@@ -51,12 +62,12 @@ pub(super) async fn run(mut post: Post) {
             if last.state == state && last.next > Instant::now() {
                 continue;
             }
-            let troubles = look(&client, &desired, it).await.unwrap_or_default();
+            let troubles = look(client, desired, it).await.unwrap_or_default();
             // A broker registers a change a moment later, so only what two looks find counts.
             let warnings = warnings(it.instance.as_str(), &(&troubles & &last.troubles));
             let pause = if (state, &troubles) == (last.state, &last.troubles) { LATER } else { Duration::ZERO };
             *last = Look { state, next: Instant::now() + pause, troubles };
-            post.clients.send_modify(|all| drop(all.topics.insert(it.instance.clone(), warnings)));
+            clients.send_modify(|all| drop(all.topics.insert(it.instance.clone(), warnings)));
         }
     }
 }

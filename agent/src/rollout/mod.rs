@@ -4,6 +4,7 @@
 
 mod downgrades;
 mod orders;
+mod pass;
 mod requests;
 mod sole_topics;
 
@@ -12,15 +13,16 @@ pub use orders::{ByHand, Order, Progress, Wanted};
 use self::orders::Orders;
 use crate::{
     converge::fences::Holds,
-    host::untrusted::paths,
     host::{
         clock,
         files::{self, FileError},
+        untrusted::paths,
     },
     peers::{Patience, Peers},
     probe,
     rocketmq::{acl, remoting::Client},
     sync::RemoteReports,
+    tasks::{self, table},
 };
 use rocketmq_agent_domain::{
     cluster_file::choices::Restart,
@@ -42,10 +44,7 @@ use std::{
     sync::Arc,
     time::{Duration, Instant},
 };
-use tokio::{
-    sync::{mpsc, watch},
-    time,
-};
+use tokio::sync::{mpsc, watch};
 use tracing::{info, warn};
 
 const RECORD: &str = "rollout.json";
@@ -129,7 +128,7 @@ pub fn spawn(
         orders,
         changed,
     };
-    tokio::spawn(task.run(goals, report));
+    tasks::spawn(table::ROLLOUT, pass::Rollout { task, goals, report, idle_with: None });
     seen
 }
 
@@ -156,49 +155,6 @@ struct Task {
 }
 
 impl Task {
-    async fn run(
-        mut self,
-        mut goals: watch::Receiver<Arc<Goal>>,
-        mut report: watch::Receiver<Option<Arc<HostReport>>>,
-    ) {
-        loop {
-            if goals.has_changed().unwrap_or(false) {
-                self.peers.set(goals.borrow().agents.clone());
-                self.slaves.set(goals.borrow().hosts_of_slaves.clone());
-            }
-            let goal = Arc::clone(&goals.borrow_and_update());
-            let own = report.borrow_and_update().clone();
-            let Some(own) = own.filter(|own| self.is_shown(own, &goal)) else {
-                if report.changed().await.is_err() {
-                    return;
-                }
-                continue;
-            };
-            while let Ok(order) = self.orders.0.try_recv() {
-                self.orders.1.begin(order, &own);
-            }
-            self.orders.1.look_at(&own);
-            let is_pending = own.instances.iter().any(|it| it.restart_pending);
-            let is_asked = self.record.is_none() && self.is_asked(&goal).await;
-            if self.record.is_some() || !self.orders.1.is_empty() || is_pending || is_asked {
-                let before = self.record.as_ref().map(|it| it.phase);
-                self.step(&goal, &own, is_asked).await;
-                // A new phase waits only until the report shows it.
-                if self.record.as_ref().is_none_or(|it| Some(it.phase) == before) {
-                    time::sleep(PAUSE).await;
-                }
-                continue;
-            }
-            self.publish(&goal, BTreeMap::new());
-            // All are cancel-safe.
-            tokio::select! {
-                () = time::sleep(LOOK.saturating_sub(self.looked.elapsed())), if !goal.hosts_of_slaves.is_empty() => {}
-                changed = report.changed() => if changed.is_err() { return },
-                Some(order) = self.orders.0.recv() => self.orders.1.begin(order, &own),
-            }
-        }
-    }
-
     /// Returns whether the published report shows all that was decided so far, and for the same cluster.
     fn is_shown(&self, own: &HostReport, goal: &Goal) -> bool {
         let shown = |record: &Record| {

@@ -10,6 +10,7 @@ use crate::{
     },
     supervise,
     sync::{AddressBook, Cuts},
+    tasks::{self, Next, Task, table},
 };
 use rocketmq_agent_domain::{
     desired::Desired,
@@ -67,43 +68,57 @@ pub fn spawn(
     book: Option<Arc<AddressBook>>,
     (account, cuts): (Option<Account>, Arc<Cuts>),
 ) {
-    tokio::spawn(async move {
-        let mut watches = BTreeMap::<InstanceName, Watch>::new();
-        while report.has_changed().is_ok() {
-            sleep(EVERY).await;
-            let (desired, report) = (Arc::clone(&desired.borrow()), report.borrow().clone());
-            watches.retain(|name, _| desired.instance(name).is_some());
-            for seen in report.iter().flat_map(|it| &it.instances).filter(|it| !it.foreign && !hands::are_off()) {
-                let (name, instance) = (&seen.instance, desired.instance(&seen.instance));
-                let Some(instance) = instance.filter(|it| scrub::has_log(&it.launch)) else { continue };
-                let Some(mut scrubber) = Scrubber::new(instance, &desired, book.clone(), account) else { continue };
-                let watch = watches.entry(name.clone()).or_default();
-                // A broker that fails at once has a new pid at each look, or none.
-                if watch.pid != seen.pid && seen.answers {
-                    *watch = Watch { pid: seen.pid, ..Watch::default() };
-                }
-                if watch.failed.is_some_and(|at| at.elapsed() < RETRY) {
-                    continue;
-                }
-                // Admission works on the log of a member that does not run.
-                if seen.pid.is_none() && !instance.launch.partners.is_empty() {
-                    continue;
-                }
-                // A member with controllers can cut its log while it runs.
-                if instance.launch.role != Role::Member {
-                    watch.check_ahead(&scrubber, seen, report.iter().any(|it| !it.operations.is_empty())).await;
-                }
-                let done = watch.look(&mut scrubber, seen, desired.scrub_every, &cuts).await;
-                watch.failed = done.is_err().then(Instant::now);
-                let failure: Option<Text> = done.err().map(|error| chain(&*error));
-                if failure != scrubber.record().failure {
-                    failure.iter().for_each(|why| warn!(instance = %name, "{name}: its scrub failed: {why}"));
-                    // On a disk that takes no note, the log has the failure.
-                    let _ = scrubber.update(|record| record.failure = failure).await;
-                }
+    tasks::spawn(table::SCRUB, Scrub { desired, report, book, account, cuts, watches: BTreeMap::new() });
+}
+
+struct Scrub {
+    desired: watch::Receiver<Arc<Desired>>,
+    report: watch::Receiver<Option<Arc<HostReport>>>,
+    book: Option<Arc<AddressBook>>,
+    account: Option<Account>,
+    cuts: Arc<Cuts>,
+    watches: BTreeMap<InstanceName, Watch>,
+}
+
+impl Task for Scrub {
+    const FIRST: Next = Next::After(EVERY);
+
+    /// A member whose scrub fails has its own finding, and its own pause.
+    async fn pass(&mut self) -> anyhow::Result<Next> {
+        let Self { desired, report, book, account, cuts, watches } = self;
+        let (desired, report) = (Arc::clone(&desired.borrow()), report.borrow().clone());
+        watches.retain(|name, _| desired.instance(name).is_some());
+        for seen in report.iter().flat_map(|it| &it.instances).filter(|it| !it.foreign && !hands::are_off()) {
+            let (name, instance) = (&seen.instance, desired.instance(&seen.instance));
+            let Some(instance) = instance.filter(|it| scrub::has_log(&it.launch)) else { continue };
+            let Some(mut scrubber) = Scrubber::new(instance, &desired, book.clone(), *account) else { continue };
+            let watch = watches.entry(name.clone()).or_default();
+            // A broker that fails at once has a new pid at each look, or none.
+            if watch.pid != seen.pid && seen.answers {
+                *watch = Watch { pid: seen.pid, ..Watch::default() };
+            }
+            if watch.failed.is_some_and(|at| at.elapsed() < RETRY) {
+                continue;
+            }
+            // Admission works on the log of a member that does not run.
+            if seen.pid.is_none() && !instance.launch.partners.is_empty() {
+                continue;
+            }
+            // A member with controllers can cut its log while it runs.
+            if instance.launch.role != Role::Member {
+                watch.check_ahead(&scrubber, seen, report.iter().any(|it| !it.operations.is_empty())).await;
+            }
+            let done = watch.look(&mut scrubber, seen, desired.scrub_every, cuts).await;
+            watch.failed = done.is_err().then(Instant::now);
+            let failure: Option<Text> = done.err().map(|error| chain(&*error));
+            if failure != scrubber.record().failure {
+                failure.iter().for_each(|why| warn!(instance = %name, "{name}: its scrub failed: {why}"));
+                // On a disk that takes no note, the log has the failure.
+                let _ = scrubber.update(|record| record.failure = failure).await;
             }
         }
-    });
+        Ok(Self::FIRST)
+    }
 }
 
 impl Watch {

@@ -17,6 +17,7 @@ use crate::{
         remoting::{Broker, Client},
         tables::{self, LONGEST},
     },
+    tasks::{self, Next, Task, table},
 };
 use rocketmq_agent_domain::{
     desired::{Desired, launch::Launch},
@@ -29,7 +30,7 @@ use std::{
     sync::Arc,
     time::Duration,
 };
-use tokio::{sync::watch, task, time};
+use tokio::{sync::watch, task};
 
 /// Pause between two checks of all files.
 const LOOK: Duration = Duration::from_secs(20);
@@ -50,30 +51,35 @@ pub const FILES: [(&str, &str); 3] = [
 
 /// Starts to keep copies of the files of all brokers on this host, for as long as the agent runs.
 pub fn spawn(desired: watch::Receiver<Arc<Desired>>, owner: Option<Account>) {
-    tokio::spawn(async move {
-        let (client, mut deletions) = (Client::new(TIMEOUT), Deletions::default());
-        loop {
-            let goal = Arc::clone(&desired.borrow());
-            acl::renew(&client, &goal);
-            for instance in goal.instances.iter().filter(|it| is_kept(&it.launch)) {
-                if let Err(error) = exported::export(&client, instance).await {
-                    // A broker that does not run has nothing new.
-                    tracing::debug!(instance = %instance.launch.instance, "its tables are not exported: {error:#}");
-                }
-            }
-            // Files may be long, so read them in a blocking task and not on the async runtime.
-            let shared = Arc::clone(&goal);
-            let done = task::spawn_blocking(move || keep_all(&shared, owner)).await;
-            if let Err(error) = done {
-                tracing::warn!("cannot keep copies of brokers' files: {error}");
-            }
-            for it in goal.instances.iter().filter(|it| is_kept(&it.launch)) {
-                // Without an answer, whatever is missing counts as lost.
-                let _ = deletions.look(&Broker::new(&client, it.address.to_string(), TIMEOUT), &it.launch).await;
-            }
-            time::sleep(LOOK).await;
+    let (client, deletions) = (Client::new(TIMEOUT), Deletions::default());
+    tasks::spawn(table::TABLE_COPIES, TableCopies { desired, owner, client, deletions });
+}
+
+struct TableCopies {
+    desired: watch::Receiver<Arc<Desired>>,
+    owner: Option<Account>,
+    client: Client,
+    deletions: Deletions,
+}
+
+impl Task for TableCopies {
+    async fn pass(&mut self) -> anyhow::Result<Next> {
+        let (goal, client, owner) = (Arc::clone(&self.desired.borrow()), &self.client, self.owner);
+        acl::renew(client, &goal);
+        let mut exports = Ok(());
+        for it in goal.instances.iter().filter(|it| is_kept(&it.launch)) {
+            exports = exports.and(super::master_tables::unless_silent(exported::export(client, it).await, it));
         }
-    });
+        // Files may be long, so read them in a blocking task and not on the async runtime.
+        let shared = Arc::clone(&goal);
+        let copies = task::spawn_blocking(move || keep_all(&shared, owner)).await?;
+        for it in goal.instances.iter().filter(|it| is_kept(&it.launch)) {
+            // Without an answer, whatever is missing counts as lost.
+            let _ = self.deletions.look(&Broker::new(client, it.address.to_string(), TIMEOUT), &it.launch).await;
+        }
+        copies?;
+        exports.map(|()| Next::After(LOOK))
+    }
 }
 
 /// A broker that the agent only watches has no folder of the agent.
@@ -81,12 +87,10 @@ pub(super) fn is_kept(launch: &Launch) -> bool {
     !crate::host::hands::are_off() || super::mark::read(launch).is_ok_and(|mark| mark.is_some())
 }
 
-fn keep_all(goal: &Desired, owner: Option<Account>) {
-    for launch in goal.instances.iter().map(|instance| &instance.launch).filter(|it| is_kept(it)) {
-        if let Err(error) = keep(launch, owner, clock::now(), false) {
-            tracing::warn!(instance = %launch.instance, "{}: {:#}", launch.instance, anyhow::Error::from(error));
-        }
-    }
+/// A broker whose files fail does not hold up the others.
+fn keep_all(goal: &Desired, owner: Option<Account>) -> Result<(), FileError> {
+    let all = goal.instances.iter().map(|instance| &instance.launch).filter(|it| is_kept(it));
+    Vec::from_iter(all.map(|launch| keep(launch, owner, clock::now(), false))).into_iter().collect()
 }
 
 /// Copies each valid file that has changed since its last copy, if that copy is old enough or a person asks. The

@@ -8,9 +8,13 @@ use super::{
     notes::Note,
 };
 use crate::{
-    host::untrusted::paths,
-    host::{accounts::Account, files, unprivileged, untrusted},
+    host::{
+        accounts::Account,
+        files, unprivileged,
+        untrusted::{self, paths},
+    },
     rocketmq::remoting::Epoch,
+    tasks::{self, Next, Task, table},
 };
 use rocketmq_agent_domain::{
     desired::{
@@ -27,7 +31,7 @@ use std::{
     sync::Arc,
     time::{Duration, SystemTime},
 };
-use tokio::{sync::watch, time};
+use tokio::sync::watch;
 
 /// Returns the note that no member can succeed the master with this pid without a loss.
 pub fn unfit_heir(launch: &Launch) -> Note<(u32, Cause)> {
@@ -142,29 +146,31 @@ fn remove(store: &Path, names: &[&str]) -> io::Result<()> {
 }
 
 /// Starts to sync these files of all brokers on this host, for as long as the agent runs.
-pub fn spawn(mut desired: watch::Receiver<Arc<Desired>>, account: Option<Account>) {
-    tokio::spawn(async move {
-        let mut written = Written::new();
-        loop {
-            let goal = Arc::clone(&desired.borrow_and_update());
-            let stores = goal.instances.iter().filter_map(|instance| instance.launch.store.as_ref());
-            let elected = stores.filter(|store| store.format == StoreFormat::Epochs).map(|store| store.root.clone());
-            let roots: Vec<PathBuf> = elected.collect();
-            if roots.is_empty() && desired.changed().await.is_err() {
-                return;
-            }
-            if !roots.is_empty() {
-                let before = written.clone();
-                match unprivileged::beside(account, LONGEST, move || sync(&roots, before)).await.and_then(|now| now) {
-                    Ok(now) => written = now,
-                    Err(error) => {
-                        tracing::debug!(%error, "the files of a broker in controller mode are not on the disk yet")
-                    }
-                }
-            }
-            time::sleep(LOOK).await;
+pub fn spawn(desired: watch::Receiver<Arc<Desired>>, account: Option<Account>) {
+    tasks::spawn(table::EPOCH_FILES, EpochFiles { desired, account, written: Written::new() });
+}
+
+struct EpochFiles {
+    desired: watch::Receiver<Arc<Desired>>,
+    account: Option<Account>,
+    written: Written,
+}
+
+impl Task for EpochFiles {
+    async fn pass(&mut self) -> anyhow::Result<Next> {
+        let (goal, before) = (Arc::clone(&self.desired.borrow_and_update()), self.written.clone());
+        let stores = goal.instances.iter().filter_map(|instance| instance.launch.store.as_ref());
+        let roots = Vec::from_iter(stores.filter(|it| it.format == StoreFormat::Epochs).map(|it| it.root.clone()));
+        if roots.is_empty() {
+            return Ok(Next::Dormant);
         }
-    });
+        self.written = unprivileged::beside(self.account, LONGEST, move || sync(&roots, before)).await??;
+        Ok(Next::After(LOOK))
+    }
+
+    async fn event(&mut self) -> Option<()> {
+        self.desired.changed().await.ok()
+    }
 }
 
 /// Syncs the files that have changed since the last call, and their folders.

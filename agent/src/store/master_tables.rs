@@ -16,6 +16,7 @@ use crate::{
         tables::LONGEST,
     },
     store::offsets,
+    tasks::{self, Next, Task},
 };
 use rocketmq_agent_domain::{
     admission::offsets::{Offsets, promoted},
@@ -24,13 +25,12 @@ use rocketmq_agent_domain::{
 };
 use serde_json::Value;
 use std::{
-    collections::BTreeSet,
     io::{self, Read},
     path::Path,
     sync::Arc,
     time::Duration,
 };
-use tokio::{sync::watch, time};
+use tokio::sync::watch;
 
 /// Pause between two copies.
 const EVERY: Duration = Duration::from_secs(10);
@@ -61,25 +61,23 @@ pub(super) const TABLES: [Table; 4] = [
 
 /// Starts to keep these copies for all slaves on this host, for as long as the agent runs.
 pub fn spawn(desired: watch::Receiver<Arc<Desired>>) {
-    tokio::spawn(async move {
-        let (client, mut failing) = (Client::new(TIMEOUT), BTreeSet::new());
-        loop {
-            let goal = Arc::clone(&desired.borrow());
-            acl::renew(&client, &goal);
-            for slave in goal.instances.iter().filter(|it| it.launch.role == Role::Slave) {
-                let name = &slave.launch.instance;
-                match keep(&client, slave).await {
-                    Ok(()) => drop(failing.remove(name)),
-                    // Other parts of the agent report an unreachable master.
-                    Err(error) if !is_silence(&error) && failing.insert(name.clone()) => {
-                        tracing::warn!(instance = %name, "{name}: cannot copy a table of its master: {error:#}");
-                    }
-                    Err(error) => tracing::debug!(instance = %name, "its master's tables are not kept: {error:#}"),
-                }
-            }
-            time::sleep(EVERY).await;
+    tasks::spawn(tasks::table::MASTER_TABLES, MasterTables { desired, client: Client::new(TIMEOUT) });
+}
+
+struct MasterTables {
+    desired: watch::Receiver<Arc<Desired>>,
+    client: Client,
+}
+
+impl Task for MasterTables {
+    async fn pass(&mut self) -> anyhow::Result<Next> {
+        let (goal, mut all) = (Arc::clone(&self.desired.borrow()), Ok(()));
+        acl::renew(&self.client, &goal);
+        for slave in goal.instances.iter().filter(|it| it.launch.role == Role::Slave) {
+            all = all.and(unless_silent(keep(&self.client, slave).await, slave));
         }
-    });
+        all.map(|()| Next::After(EVERY))
+    }
 }
 
 async fn keep(client: &Client, slave: &Instance) -> anyhow::Result<()> {
@@ -101,6 +99,14 @@ pub async fn renew(master: &Broker, launch: &Launch) -> anyhow::Result<()> {
 
 fn is_silence(error: &anyhow::Error) -> bool {
     error.downcast_ref::<RemotingError>().is_some_and(|error| !error.is_answer())
+}
+
+/// Keeps a failure to fetch tables for an instance, unless the broker did not answer. Other findings name that.
+pub(super) fn unless_silent(fetched: anyhow::Result<()>, instance: &Instance) -> anyhow::Result<()> {
+    match fetched {
+        Err(error) if is_silence(&error) => Ok(()),
+        fetched => fetched.map_err(|error| error.context(instance.launch.instance.clone())),
+    }
 }
 
 /// Writes tables of a broker into a folder, those that have changed. A table that fails does not keep back the others.

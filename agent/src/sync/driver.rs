@@ -9,6 +9,7 @@ use super::{
     pause, puller, random,
     state::View,
 };
+use crate::tasks;
 use rocketmq_agent_domain::{
     language::Text,
     register::{
@@ -125,7 +126,7 @@ pub(super) fn start_with(
         outboxes: BTreeMap::new(),
         pullers: BTreeMap::new(),
     };
-    tokio::spawn(driver.run(queue));
+    tasks::serve("register", driver.run(queue));
     Ok(handle)
 }
 
@@ -314,7 +315,7 @@ impl Driver {
         for host in wanted {
             self.pullers.entry(host.clone()).or_insert_with(|| {
                 let (view, commands) = (self.view.subscribe(), self.commands.clone());
-                tokio::spawn(puller::pull(host, Arc::clone(&self.book), view, commands)).abort_handle()
+                tasks::serve("puller", puller::pull(host, Arc::clone(&self.book), view, commands)).abort_handle()
             });
         }
     }
@@ -327,7 +328,7 @@ impl Driver {
         }
         let outbox = self.outboxes.entry(to.clone()).or_insert_with(|| {
             let (outbox, queue) = mpsc::channel(OUTBOX);
-            tokio::spawn(deliver(to, Arc::clone(&self.book), queue, self.commands.clone()));
+            tasks::serve("outbox", deliver(to, Arc::clone(&self.book), queue, self.commands.clone()));
             outbox
         });
         // A full queue means that the host is slow or gone. The register will repeat the message.

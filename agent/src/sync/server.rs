@@ -24,9 +24,12 @@ use super::{
     reports::OwnReport,
     trust::Invitation,
 };
-use crate::host::{
-    connections::{Connections, Proof, Room},
-    web::{Refusal, asks_for_both},
+use crate::{
+    host::{
+        connections::{Connections, Proof, Room},
+        web::{Refusal, asks_for_both},
+    },
+    tasks,
 };
 use axum::{
     Json, Router,
@@ -113,7 +116,7 @@ pub struct Shown {
 pub async fn listen(address: SocketAddr, handle: Handle, shown: Shown) -> Result<(), SyncError> {
     let runtime = handle.runtime.clone();
     let begun = runtime.spawn(async move {
-        tokio::spawn(serve(bind(address).await?, handle, shown));
+        tasks::serve("sync", serve(bind(address).await?, handle, shown));
         Ok(())
     });
     begun.await.unwrap_or_else(|gone| Err(SyncError::Thread(gone.into())))

@@ -111,7 +111,9 @@ impl Entry {
         static KEYS: AtomicU64 = AtomicU64::new(0);
         let (last_success, failures, first_failure, cause, pass_began) = Default::default();
         let blank = Status { job, instance, last_success, failures, first_failure, cause, pass_began };
-        Self { key: KEYS.fetch_add(1, Ordering::Relaxed), blank }
+        let key = KEYS.fetch_add(1, Ordering::Relaxed);
+        board().insert(key, blank.clone());
+        Self { key, blank }
     }
 
     fn update<T>(&self, change: impl FnOnce(&mut Status) -> T) -> T {

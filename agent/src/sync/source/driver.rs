@@ -15,6 +15,7 @@ use crate::{
         ledger::{GENERATIONS, Ledger, LedgerError},
         trust::{Keys, TrustError},
     },
+    tasks,
 };
 use rocketmq_agent_domain::{
     language::Text,
@@ -115,7 +116,7 @@ impl Opened {
             None => driver.look().await,
         }
         let (commands, queue) = mpsc::channel(QUEUE);
-        tokio::spawn(driver.run(queue));
+        tasks::serve("source", driver.run(queue));
         Ok(Self { view: seen, commands, ledger })
     }
 
