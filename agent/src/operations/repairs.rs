@@ -8,7 +8,7 @@ use crate::{
     tasks::{Next, Task},
 };
 use rocketmq_agent_domain::{
-    admission::finding::QUEUES_DIFFER,
+    admission::{finding::QUEUES_DIFFER, queue_repair::may_restart},
     health::{
         report::HostReport,
         turn::{Phase, Verb},
@@ -25,8 +25,6 @@ use tracing::info;
 
 /// The pause after the gate has refused.
 const PAUSE: Duration = Duration::from_secs(15);
-/// The pause before the same difference causes another restart.
-const AGAIN: Duration = Duration::from_secs(3600);
 
 pub(super) struct Repairs {
     pub orders: mpsc::Sender<Order>,
@@ -41,7 +39,7 @@ impl Task for Repairs {
         let Some(report) = self.reports.borrow_and_update().clone() else { return Ok(Next::Event) };
         let due = report.instances.iter().find_map(|it| {
             let found = it.warnings.iter().find(|it| QUEUES_DIFFER.is(it))?;
-            let is_new = self.history.get(&it.instance).is_none_or(|(last, at)| last != found || at.elapsed() >= AGAIN);
+            let is_new = may_restart(found, self.history.get(&it.instance).map(|(last, at)| (last, at.elapsed())));
             is_new.then_some((&it.instance, found, found.values.get("topics")?))
         });
         let Some((name, found, topics)) = due else { return Ok(Next::Event) };

@@ -11,6 +11,7 @@ pub mod elected;
 pub mod finding;
 pub mod offsets;
 pub mod outdated_topics;
+pub mod queue_repair;
 pub mod queues;
 pub mod rewind;
 pub mod room;
