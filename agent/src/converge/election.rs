@@ -7,6 +7,7 @@ use crate::{
         remoting::{Broker, Client, Controller, Replica},
     },
     store::elected,
+    supervise::restarts::Reason,
     tasks::Next,
 };
 use futures_util::future::join_all;
@@ -193,8 +194,7 @@ impl ProcessTask for DeadlockWatch {
         let hosts = jvm.inputs.peers.others().await;
         let all = hosts.values().filter_map(Fact::known).flat_map(|host| &host.instances);
         if deadlock::may_restart(all.filter(|it| it.instance == *name).map(|it| it.state)) {
-            warn!(instance = %name, "{name}: it ignores the controllers, and its group takes no sends; it restarts");
-            jvm.inputs.cuts.restart(name);
+            jvm.restart(Reason::Deadlock);
             self.deadlock = Deadlock::default();
         }
         Ok(Next::Event)

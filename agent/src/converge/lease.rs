@@ -4,7 +4,10 @@
 use super::{Goal, Inputs, Jvm, ProcessTask, broker::Signals, has_controllers};
 use crate::{
     rocketmq::remoting::Controller,
-    supervise::sockets::{Socket, Sockets},
+    supervise::{
+        restarts::Reason,
+        sockets::{Socket, Sockets},
+    },
     tasks::Next,
 };
 use futures_util::{StreamExt, stream::FuturesUnordered};
@@ -58,7 +61,7 @@ impl LeaseWatch {
     async fn judge(&mut self, jvm: &Jvm, instance: &Instance, standing: Standing, is_unheard: bool) {
         let (now, members) = (self.began.elapsed(), instance.broker.as_ref().map_or(0, |it| it.others().len()) + 1);
         if self.lease(jvm).has_run_out(standing, now) && !(is_unheard && is_held_back(jvm, instance, members).await) {
-            jvm.inputs.cuts.depose(jvm.pid);
+            jvm.restart(Reason::LeaseEnded);
         }
     }
 }

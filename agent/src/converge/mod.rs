@@ -29,7 +29,8 @@ use crate::{
     peers::Peers,
     probe::{Changed, Pids, Services},
     rocketmq::{acl, remoting::Client},
-    sync::{AddressBook, Cuts},
+    supervise::restarts::Restarts,
+    sync::AddressBook,
     tasks::{self, table},
 };
 use rocketmq_agent_domain::{
@@ -80,7 +81,7 @@ pub struct Inputs {
     /// The other agents, as far as they prove their identity.
     pub peers: Arc<Peers>,
     pub account: Option<Account>,
-    pub cuts: Arc<Cuts>,
+    pub restarts: Arc<Restarts>,
     /// The way to the other hosts' logs.
     pub book: Option<Arc<AddressBook>>,
 }

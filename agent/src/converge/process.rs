@@ -6,6 +6,7 @@ use crate::{
         masters::MastersError,
         remoting::{Broker, Client, RemotingError},
     },
+    supervise::restarts::Reason,
     sync::{LinkError, PairError},
     tasks::{self, Next, Task, table::Job},
 };
@@ -54,6 +55,10 @@ impl Jvm {
 
     pub fn broker(&self, instance: &Instance, timeout: Duration) -> Broker {
         Broker::new(&self.client, instance.address.to_string(), timeout)
+    }
+
+    pub fn restart(&self, reason: Reason) {
+        self.inputs.restarts.request(&self.name, Some(self.pid), reason);
     }
 
     /// Starts a task with its own connections: long tables must not hold up the one that sets fences.

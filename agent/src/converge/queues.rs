@@ -1,15 +1,17 @@
 //! Compares a running slave's queues with its master's. It carries the deletion of a topic to the slave at once. Any other
-//! difference becomes a warning, for which `operations::repairs` restarts the slave.
+//! difference becomes a warning, and a request for a restart.
 
 use super::{Goal, Jvm, ProcessTask, metadata::master_of};
 use crate::{
     rocketmq::remoting::{Broker, RemotingError},
     store::{commit_log::LocalLog, queues},
+    supervise::restarts::Reason,
     sync::{RemoteLog, dispatched},
     tasks::Next,
 };
 use rocketmq_agent_domain::{
     admission::{
+        finding::QUEUES_DIFFER,
         queue_repair::{Comparisons, deleted_topics, may_delete},
         queues::{Difference, are_plain, warnings},
     },
@@ -88,6 +90,7 @@ impl Watch {
             known if known.as_ref() != Some(&shown) => note.write(&shown)?,
             _ => {}
         }
+        shown.1.into_iter().filter(|it| QUEUES_DIFFER.is(it)).for_each(|it| jvm.restart(Reason::QueuesDiffer(it)));
         Ok(())
     }
 }

@@ -4,6 +4,7 @@
 use super::{Goal, Jvm, ProcessTask};
 use crate::{
     store::{commit_log::LocalLog, room::lacks_room},
+    supervise::restarts::Reason,
     sync::RemoteLog,
     tasks::Next,
 };
@@ -36,7 +37,7 @@ impl ProcessTask for RetentionWatch {
             // Without room it runs on, because only then does its own retention free the disk.
             if lacks_room(&store.commit_log, master.length(), &goal.desired).is_none() {
                 warn!(instance = %name, "{name}: its log ends at {end}, and its master's begins at {start}");
-                jvm.inputs.cuts.restart(name);
+                jvm.restart(Reason::Retention);
                 return Ok(Next::Never);
             }
         }

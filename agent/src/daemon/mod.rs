@@ -48,8 +48,8 @@ use crate::{
     rocketmq::distribution,
     rollout, scrub,
     store::{copies, elected, master_tables},
-    supervise::{self, Backend, Supervisor, systemd},
-    sync::{Cuts, Joins, RemoteReports},
+    supervise::{self, Backend, Supervisor, restarts::Restarts, systemd},
+    sync::{Joins, RemoteReports},
     tasks,
 };
 use rocketmq_agent_domain::{
@@ -162,8 +162,8 @@ impl Daemon {
 
         let reports = synced.as_ref().and_then(|it| RemoteReports::new(Arc::clone(&it.handle.book))).map(Arc::new);
         let followers = Followers::open(&settings, &goal, reports.clone());
-        let (pids, report, cuts) =
-            (watch::Sender::new(BTreeMap::new()), watch::Sender::new(None), Arc::new(Cuts::default()));
+        let (pids, report, restarts) =
+            (watch::Sender::new(BTreeMap::new()), watch::Sender::new(None), Arc::new(Restarts::default()));
         let (heartbeat, notify) = (Arc::new(Heartbeat::new()), Arc::new(Notify::new()));
         let published =
             servers::published(&settings, &followers, synced.as_ref(), report.subscribe(), Arc::clone(&heartbeat));
@@ -174,7 +174,7 @@ impl Daemon {
             servers::serve_control(&settings, &goal, synced.as_ref(), &followers, (&events, &notifier), &report).await;
         let reboots = Reboots::open(&settings, doors.shutdown.subscribe());
         if let Some(synced) = &synced {
-            let own = (pids.subscribe(), account, Arc::clone(&cuts));
+            let own = (pids.subscribe(), account, Arc::clone(&restarts));
             let answers = (&published, &doors, config, Joins::new(&settings));
             servers::serve_sync((sync_address, &ports), synced, &followers, own, answers);
         }
@@ -194,13 +194,13 @@ impl Daemon {
         let (services, rounds, has_master) =
             probe::spawn(followers.desired.subscribe(), pids.subscribe(), changed.clone());
         let book = synced.as_ref().map(|synced| Arc::clone(&synced.handle.book));
-        scrub::spawn(followers.desired.subscribe(), report.subscribe(), book.clone(), (account, Arc::clone(&cuts)));
+        scrub::spawn(followers.desired.subscribe(), report.subscribe(), book.clone(), (account, Arc::clone(&restarts)));
         let agreement =
             agreement::spawn(followers.desired.subscribe(), services.clone(), rounds.clone(), book.clone(), account);
         let (state_dir, aim) = (settings.state_dir.clone(), followers.rollout.subscribe());
         let rollout = rollout::spawn(state_dir, aim, report.subscribe(), ordered, reports, changed.clone());
         let (leaves, peers) = (doors.leaves.subscribe(), Arc::clone(&followers.trusted_peers));
-        let operations = operations::spawn(doors, report.subscribe(), Arc::clone(&peers), Arc::clone(&admission));
+        let operations = operations::spawn(doors, Arc::clone(&restarts), Arc::clone(&peers), Arc::clone(&admission));
         let inputs = converge::Inputs {
             goal: followers.converge.subscribe(),
             services: services.clone(),
@@ -210,7 +210,7 @@ impl Daemon {
             turns: rollout.clone(),
             peers,
             account,
-            cuts: Arc::clone(&cuts),
+            restarts: Arc::clone(&restarts),
             book,
         };
         let fenced = converge::spawn(inputs, pids.subscribe(), followers.nsaddr.clone());
@@ -223,7 +223,7 @@ impl Daemon {
         };
         let seen = report.subscribe();
         let channels =
-            Channels { services, has_master, pids, report, rollout, fenced, agreement, operations, cuts, alive };
+            Channels { services, has_master, pids, report, rollout, fenced, agreement, operations, restarts, alive };
         let (clients, parts) = (followers.watch(&seen), (supervisor, account, admission));
         let reconciler = Reconciler::new(&settings, parts, channels, events, clients);
         Ok(Self {

@@ -13,8 +13,9 @@ use crate::{
     probe::Pids,
     reconcile::Goal,
     rollout::Order,
+    supervise::restarts::Restarts,
     support,
-    sync::{self, Cuts, Joins, Logs, OwnReport, Plain, Shown},
+    sync::{self, Joins, Logs, OwnReport, Plain, Shown},
     tasks::{self, table},
 };
 use rocketmq_agent_domain::{
@@ -125,13 +126,13 @@ pub(super) fn serve_sync(
     (address, ports): (SocketAddr, &Ports),
     synced: &Synced,
     followers: &Followers,
-    (pids, account, cuts): (watch::Receiver<Pids>, Option<Account>, Arc<Cuts>),
+    (pids, account, restarts): (watch::Receiver<Pids>, Option<Account>, Arc<Restarts>),
     (published, doors, config, joins): (&Published, &control::Doors, &Path, Option<Joins>),
 ) {
     if !synced.handle.book.has_trust() {
         return;
     }
-    let logs = Logs::new(followers.desired.subscribe(), pids, account, cuts);
+    let logs = Logs::new(followers.desired.subscribe(), pids, account, restarts);
     let (report, heartbeat) = (published.report.clone(), Arc::clone(&published.heartbeat));
     // Share the report only while the loop is running.
     let own: OwnReport =

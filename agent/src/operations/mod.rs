@@ -11,16 +11,17 @@ use crate::{
     admission::Admission,
     control::Doors,
     peers::Peers,
+    supervise::restarts::Restarts,
     tasks::{self, table},
 };
-use rocketmq_agent_domain::health::report::{HostReport, OperationReport};
+use rocketmq_agent_domain::health::report::OperationReport;
 use std::sync::Arc;
 use tokio::sync::watch;
 
 /// Starts the tasks if the hosts share a document. Returns the operations that run, for the report.
 pub fn spawn(
     doors: Doors,
-    report: watch::Receiver<Option<Arc<HostReport>>>,
+    restarts: Arc<Restarts>,
     peers: Arc<Peers>,
     admission: Arc<Admission>,
 ) -> watch::Receiver<Vec<OperationReport>> {
@@ -30,7 +31,13 @@ pub fn spawn(
         let (orders, history) = (doors.orders.clone(), Default::default());
         tasks::spawn(
             table::REPAIRS,
-            repairs::Repairs { orders, admission: Arc::clone(&admission), reports: report, history },
+            repairs::Repairs {
+                orders,
+                admission: Arc::clone(&admission),
+                reports: doors.report.clone(),
+                restarts,
+                history,
+            },
         );
         tasks::spawn(table::OPERATIONS, runner::Runner::new(doors, handle, peers, admission, shown));
     }

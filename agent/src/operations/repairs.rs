@@ -5,15 +5,16 @@
 use crate::{
     admission::Admission,
     rollout::{ByHand, Order, Progress, Wanted},
+    supervise::restarts::{Reason, Restarts},
     tasks::{Next, Task},
 };
 use rocketmq_agent_domain::{
-    admission::{finding::QUEUES_DIFFER, queue_repair::may_restart},
+    admission::queue_repair::may_restart,
     health::{
         report::HostReport,
         turn::{Phase, Verb},
     },
-    vocabulary::{Cause, InstanceName},
+    vocabulary::{Cause, InstanceName, Role},
 };
 use std::{
     collections::BTreeMap,
@@ -27,6 +28,7 @@ use tracing::info;
 const PAUSE: Duration = Duration::from_secs(15);
 
 pub(super) struct Repairs {
+    pub restarts: Arc<Restarts>,
     pub orders: mpsc::Sender<Order>,
     pub admission: Arc<Admission>,
     pub reports: watch::Receiver<Option<Arc<HostReport>>>,
@@ -36,23 +38,26 @@ pub(super) struct Repairs {
 
 impl Task for Repairs {
     async fn pass(&mut self) -> anyhow::Result<Next> {
-        let Some(report) = self.reports.borrow_and_update().clone() else { return Ok(Next::Event) };
-        let due = report.instances.iter().find_map(|it| {
-            let found = it.warnings.iter().find(|it| QUEUES_DIFFER.is(it))?;
-            let is_new = may_restart(found, self.history.get(&it.instance).map(|(last, at)| (last, at.elapsed())));
-            is_new.then_some((&it.instance, found, found.values.get("topics")?))
+        let report = self.reports.borrow().clone();
+        let runs = |pid| report.iter().flat_map(|it| &it.instances).any(|it| it.pid == pid && it.role == Role::Slave);
+        // The next comparison repeats the other requests.
+        let due = self.restarts.turns.take().into_iter().filter(|it| runs(it.pid)).find_map(|it| {
+            let Reason::QueuesDiffer(cause) = it.reason else { return None };
+            let last = self.history.get(&it.instance).map(|(last, at)| (last, at.elapsed()));
+            may_restart(&cause, last).then_some((it.instance, cause))
         });
-        let Some((name, found, topics)) = due else { return Ok(Next::Event) };
-        self.admission.revoke(name)?;
-        if restart(&self.orders, name, self.reports.clone()).await {
-            info!(instance = %name, "{name} was restarted to repair its queues of {topics}");
-            self.history.insert(name.clone(), (found.clone(), Instant::now()));
+        let Some((name, cause)) = due else { return Ok(Next::Event) };
+        self.admission.revoke(&name)?;
+        if restart(&self.orders, &name, self.reports.clone()).await {
+            info!(instance = %name, "{name} was restarted to repair its queues: {}", cause.what);
+            self.history.insert(name, (cause, Instant::now()));
         }
         Ok(Next::After(PAUSE))
     }
 
     async fn event(&mut self) -> Option<()> {
-        self.reports.changed().await.ok()
+        self.restarts.turns.changed().await;
+        Some(())
     }
 }
 

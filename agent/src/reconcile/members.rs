@@ -9,21 +9,24 @@ use crate::{
     host::clock,
     resend::orphans,
     store::{branches, divergence, elected, lost_tables, mark, queues, rewind, scrub},
-    supervise::Supervisor,
+    supervise::{
+        Supervisor,
+        restarts::{Reason, Restart, Urgency},
+    },
 };
 use rocketmq_agent_domain::{
     admission::{
         Grounds,
-        finding::{LOGS_NOT_COMPARED, STORE_SHRANK},
+        finding::LOGS_NOT_COMPARED,
         running::{Exit, beside_longer_slave, has_shrunk},
     },
     desired::Instance,
     health::{
-        finding::{LEASE_ENDED, SLAVE_AHEAD, TOPICS_DELETED},
+        finding::{SLAVE_AHEAD, TOPICS_DELETED},
         report::{HostReport, InstanceReport, State},
     },
     observed::Observed,
-    vocabulary::{Cause, InstanceName, Role},
+    vocabulary::{InstanceName, Role},
 };
 use tracing::warn;
 
@@ -91,17 +94,16 @@ impl<S: Supervisor> Reconciler<S> {
     /// Ends a slave that is longer than its master, because it acknowledges messages before it has them. The master
     /// stops, takes back what it lacks, and starts. The slave returns when its master has what it has.
     pub(super) async fn keep_apart(&self, goal: &Goal, observed: &Observed, report: &HostReport) {
-        self.end_deposed(report).await;
-        for (name, at) in self.channels.cuts.take() {
-            if let Some(Err(error)) = at.map(|at| self.admission.cut(&name, at)) {
-                warn!(instance = %name, "{name}: {:#}", anyhow::Error::from(error));
-                continue;
+        for Restart { instance: name, pid, reason } in self.channels.restarts.urgent.take() {
+            // A master that stops has left the controllers by itself.
+            let has_left = |it: &InstanceReport| reason == Reason::LeaseEnded && it.state == State::Stopping;
+            if report
+                .instances
+                .iter()
+                .any(|it| it.instance == name && (pid.is_none() || it.pid == pid) && !has_left(it))
+            {
+                self.restart(observed, &name, reason).await;
             }
-            let why = at.map_or(
-                "it cannot follow its master's log or the controllers, or its open file is cut",
-                |_| "its log ends in what is no whole message",
-            );
-            self.stop_for_comparison(observed, &name, why, None).await;
         }
         for instance in report.instances.iter().filter(|it| !it.foreign) {
             let name = &instance.instance;
@@ -112,7 +114,7 @@ impl<S: Supervisor> Reconciler<S> {
             if let (Role::Master, Some(pid), Some(end)) = (instance.role, instance.pid, instance.max_offset) {
                 let reached = self.admission.reached(name).unwrap_or_default();
                 if instance.state != State::Stopping && has_shrunk(launch.role, end, reached) {
-                    self.end_without_permit(name, &STORE_SHRANK.with(&[])).await;
+                    self.restart(observed, name, Reason::StoreShrank).await;
                     continue;
                 }
                 self.admission
@@ -122,10 +124,10 @@ impl<S: Supervisor> Reconciler<S> {
             let Some(cause) = instance.reasons.iter().find(|cause| SLAVE_AHEAD.is(cause)) else { continue };
             let grounds = self.admission.permit(name).map(|permit| permit.grounds);
             match beside_longer_slave(instance.role, grounds.as_ref(), branches::is_open(launch)) {
-                Some(Exit::Kill) => self.end_for_comparison(instance, cause).await,
-                Some(Exit::Stop) => {
-                    self.stop_for_comparison(observed, name, "its slave has more than it", Some(cause)).await;
+                Some(Exit::Kill) => {
+                    self.restart(observed, name, Reason::AheadOfMaster(cause.clone(), instance.max_offset)).await
                 }
+                Some(Exit::Stop) => self.restart(observed, name, Reason::BehindSlave(cause.clone())).await,
                 _ => {}
             }
         }
@@ -143,25 +145,6 @@ impl<S: Supervisor> Reconciler<S> {
         }
     }
 
-    /// Ends elected masters whose lease has run out. One that stops has left the controllers by itself.
-    async fn end_deposed(&self, report: &HostReport) {
-        let pids = self.channels.cuts.take_deposed();
-        let is_due = |it: &&InstanceReport| it.state != State::Stopping && it.pid.is_some_and(|it| pids.contains(&it));
-        for name in report.instances.iter().filter(is_due).map(|it| &it.instance) {
-            self.end_without_permit(name, &LEASE_ENDED.with(&[])).await;
-        }
-    }
-
-    async fn end_without_permit(&self, name: &InstanceName, cause: &Cause) {
-        warn!(instance = %name, "{name}: {}", cause.what);
-        if let Err(error) = self.admission.revoke(name) {
-            warn!(instance = %name, "{name}: {:#}", anyhow::Error::from(error));
-        }
-        if let Err(error) = self.supervisor.end(name, cause).await {
-            warn!(instance = %name, "{name} cannot be ended: {:#}", anyhow::Error::from(error));
-        }
-    }
-
     /// Records whether a slave is in sync, for a person who wants to promote it.
     pub(super) fn note_in_sync(&mut self, goal: &Goal, instance: &InstanceReport) {
         let slave = goal.desired.instance(&instance.instance).filter(|it| it.launch.role == Role::Slave);
@@ -171,30 +154,34 @@ impl<S: Supervisor> Reconciler<S> {
         }
     }
 
-    async fn end_for_comparison(&self, instance: &InstanceReport, cause: &Cause) {
-        let name = &instance.instance;
-        warn!(instance = %name, "{name}: ended before it acknowledges what it does not have: {}", cause.what);
-        if let Err(error) = self.admission.hold(name, cause, instance.max_offset) {
-            warn!(instance = %name, "{name}: {error:#}");
+    /// Takes a member's permit and ends its process. It starts again once it has been compared with the others.
+    async fn restart(&self, observed: &Observed, name: &InstanceName, reason: Reason) {
+        let (urgency, complain) =
+            (reason.urgency(), |error: anyhow::Error| warn!(instance = %name, "{name}: {error:#}"));
+        if let Reason::TornMessage(at) = reason
+            && let Err(error) = self.admission.cut(name, at)
+        {
+            return complain(error.into());
         }
-        if let Err(error) = self.supervisor.end(name, cause).await {
-            warn!(instance = %name, "{name} cannot be ended: {:#}", anyhow::Error::from(error));
+        let is_own = observed.processes.get(name).and_then(super::pid_of).is_some() && !self.handovers.is_foreign(name);
+        match urgency {
+            Urgency::Kill(_) => warn!(instance = %name, "{name}: {reason}"),
+            _ if is_own => {
+                warn!(instance = %name, "{name}: stopped and compared with the other member before it starts again: {reason}")
+            }
+            _ => return,
         }
-    }
-
-    /// `lacks` is why the instance must not start on the other host's silence.
-    async fn stop_for_comparison(&self, observed: &Observed, name: &InstanceName, why: &str, lacks: Option<&Cause>) {
-        if observed.processes.get(name).and_then(super::pid_of).is_none() || self.handovers.is_foreign(name) {
-            return;
-        }
-        warn!(instance = %name, "{name}: stopped and compared with the other member before it starts again: {why}");
-        let revoked = match lacks {
-            Some(cause) => self.admission.hold(name, cause, None),
-            None => self.admission.revoke(name).map_err(anyhow::Error::from),
+        let revoked = match &reason {
+            // Neither may start on the other host's silence.
+            Reason::AheadOfMaster(cause, end) => self.admission.hold(name, cause, *end),
+            Reason::BehindSlave(cause) => self.admission.hold(name, cause, None),
+            _ => self.admission.revoke(name).map_err(Into::into),
         };
-        revoked.unwrap_or_else(|error| warn!(instance = %name, "{name}: {error:#}"));
-        if let Err(error) = self.supervisor.stop(name).await {
-            warn!(instance = %name, "{name} cannot be stopped: {:#}", anyhow::Error::from(error));
-        }
+        revoked.unwrap_or_else(complain);
+        let failure = match urgency {
+            Urgency::Kill(cause) => self.supervisor.end(name, &cause).await.err(),
+            _ => self.supervisor.stop(name).await.err(),
+        };
+        failure.into_iter().for_each(|error| complain(anyhow::Error::from(error).context("it cannot be stopped")));
     }
 }

@@ -34,8 +34,7 @@ use crate::{
     handover::Handovers,
     host::{accounts::Account, hands},
     probe::{Pids, Services, clients::Clients},
-    supervise::Supervisor,
-    sync::Cuts,
+    supervise::{Supervisor, restarts::Restarts},
 };
 use rocketmq_agent_domain::{
     desired::Desired,
@@ -70,8 +69,7 @@ pub struct Channels {
     pub agreement: watch::Receiver<agreement::Differ>,
     /// The operations that run.
     pub operations: watch::Receiver<Vec<OperationReport>>,
-    /// Slaves to restart so that they cut their logs.
-    pub cuts: Arc<Cuts>,
+    pub restarts: Arc<Restarts>,
     /// Called whenever the loop makes progress, also within a pass. Each part of a pass ends soon, but a whole pass may
     /// take long.
     pub alive: Box<dyn Fn()>,
@@ -175,7 +173,7 @@ impl<S: Supervisor> Reconciler<S> {
                 self.keep(&desired, &observed).await;
             }
         } else {
-            drop((self.channels.cuts.take(), self.channels.cuts.take_deposed()));
+            drop((self.channels.restarts.urgent.take(), self.channels.restarts.turns.take()));
             self.note_ends(&report);
         }
         for instance in report.instances.iter().filter(|instance| instance.is_ready()) {

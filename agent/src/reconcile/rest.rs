@@ -32,7 +32,7 @@ impl<S: Supervisor> Reconciler<S> {
             () = self.installer.changed() => {}
             () = news(&mut self.channels.services, rests) => {}
             _ = self.channels.has_master.changed() => {}
-            () = self.channels.cuts.changed() => {}
+            () = self.channels.restarts.urgent.changed() => {}
             Ok(()) = self.channels.agreement.changed() => {}
             Ok(()) = self.channels.rollout.changed() => {}
             Ok(()) = self.channels.fenced.changed() => {}

@@ -8,8 +8,11 @@ use crate::{
         commit_log::{Bounds, Cursor, given_up},
         divergence, scrub,
     },
-    supervise,
-    sync::{AddressBook, Cuts},
+    supervise::{
+        self,
+        restarts::{Reason, Restarts},
+    },
+    sync::AddressBook,
     tasks::{self, Next, Task, table},
 };
 use rocketmq_agent_domain::{
@@ -61,14 +64,14 @@ struct Watch {
     was_restart_near: bool,
 }
 
-/// Starts the task. It restarts a member through `cuts`.
+/// Starts the task.
 pub fn spawn(
     desired: watch::Receiver<Arc<Desired>>,
     report: watch::Receiver<Option<Arc<HostReport>>>,
     book: Option<Arc<AddressBook>>,
-    (account, cuts): (Option<Account>, Arc<Cuts>),
+    (account, restarts): (Option<Account>, Arc<Restarts>),
 ) {
-    tasks::spawn(table::SCRUB, Scrub { desired, report, book, account, cuts, watches: BTreeMap::new() });
+    tasks::spawn(table::SCRUB, Scrub { desired, report, book, account, restarts, watches: BTreeMap::new() });
 }
 
 struct Scrub {
@@ -76,7 +79,7 @@ struct Scrub {
     report: watch::Receiver<Option<Arc<HostReport>>>,
     book: Option<Arc<AddressBook>>,
     account: Option<Account>,
-    cuts: Arc<Cuts>,
+    restarts: Arc<Restarts>,
     watches: BTreeMap<InstanceName, Watch>,
 }
 
@@ -85,7 +88,7 @@ impl Task for Scrub {
 
     /// A member whose scrub fails has its own finding, and its own pause.
     async fn pass(&mut self) -> anyhow::Result<Next> {
-        let Self { desired, report, book, account, cuts, watches } = self;
+        let Self { desired, report, book, account, restarts, watches } = self;
         let (desired, report) = (Arc::clone(&desired.borrow()), report.borrow().clone());
         watches.retain(|name, _| desired.instance(name).is_some());
         for seen in report.iter().flat_map(|it| &it.instances).filter(|it| !it.foreign && !hands::are_off()) {
@@ -108,7 +111,7 @@ impl Task for Scrub {
             if instance.launch.role != Role::Member {
                 watch.check_ahead(&scrubber, seen, report.iter().any(|it| !it.operations.is_empty())).await;
             }
-            let done = watch.look(&mut scrubber, seen, desired.scrub_every, cuts).await;
+            let done = watch.look(&mut scrubber, seen, desired.scrub_every, restarts).await;
             watch.failed = done.is_err().then(Instant::now);
             let failure: Option<Text> = done.err().map(|error| chain(&*error));
             if failure != scrubber.record().failure {
@@ -127,7 +130,7 @@ impl Watch {
         scrubber: &mut Scrubber,
         seen: &InstanceReport,
         every: Option<Duration>,
-        cuts: &Cuts,
+        restarts: &Restarts,
     ) -> anyhow::Result<()> {
         let has_grown = seen.answers && self.record(scrubber, seen.max_offset).await?;
         let mut suspects = Vec::new();
@@ -154,7 +157,7 @@ impl Watch {
             let outcome = scrubber.scrub_file(offset).await?;
             // Never while the other member does not serve.
             if outcome.needs_start && scrubber.healer.replicas.iter().any(|it| it.extent.serving) {
-                cuts.restart(&launch.instance);
+                restarts.request(&launch.instance, seen.pid, Reason::CutFile);
             }
             match told == Some(offset) {
                 true => scrub::suspect(&launch).remove()?,

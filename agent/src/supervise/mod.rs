@@ -15,6 +15,7 @@ mod output;
 mod preflight;
 pub mod process;
 mod record;
+pub mod restarts;
 pub mod sockets;
 pub mod systemd;
 

@@ -31,7 +31,10 @@ use crate::{
         delivered::Delivered,
         mark, rewind, scrub,
     },
-    supervise::has_open_store,
+    supervise::{
+        has_open_store,
+        restarts::{Reason, Restarts},
+    },
 };
 use axum::http::StatusCode;
 use bytes::Bytes;
@@ -47,11 +50,11 @@ use serde::Deserialize;
 use std::{
     collections::BTreeMap,
     ops::Range,
-    sync::{Arc, Mutex, PoisonError},
+    sync::Arc,
     time::{Duration, Instant},
 };
 use tokio::{
-    sync::{Mutex as Turn, Notify, watch},
+    sync::{Mutex as Turn, watch},
     time::sleep,
 };
 
@@ -60,54 +63,13 @@ const OWN_BROKER: Duration = Duration::from_secs(2);
 /// Limit on reading a log for other hosts, in bytes per second. The brokers of this host need the rest of the disk.
 const A_SECOND: u64 = 128 << 20;
 
-/// Members that must restart to be compared, each with the offset at which its log is cut first.
-#[derive(Debug, Default)]
-pub struct Cuts {
-    wanted: Mutex<BTreeMap<InstanceName, Option<u64>>>,
-    /// The pids of elected masters that must end at once.
-    deposed: Mutex<Vec<u32>>,
-    changed: Notify,
-}
-
-impl Cuts {
-    fn want(&self, instance: &InstanceName, at: Option<u64>) {
-        self.wanted.lock().unwrap_or_else(PoisonError::into_inner).insert(instance.clone(), at);
-        self.changed.notify_one();
-    }
-
-    /// Has a member stopped, and compared before it starts again.
-    pub fn restart(&self, instance: &InstanceName) {
-        self.want(instance, None);
-    }
-
-    /// Has a process killed, and its member compared before it starts again.
-    pub fn depose(&self, pid: u32) {
-        self.deposed.lock().unwrap_or_else(PoisonError::into_inner).push(pid);
-        self.changed.notify_one();
-    }
-
-    pub fn take_deposed(&self) -> Vec<u32> {
-        std::mem::take(&mut self.deposed.lock().unwrap_or_else(PoisonError::into_inner))
-    }
-
-    /// Returns and clears the requested cuts: the offset for each instance.
-    pub fn take(&self) -> BTreeMap<InstanceName, Option<u64>> {
-        std::mem::take(&mut self.wanted.lock().unwrap_or_else(PoisonError::into_inner))
-    }
-
-    /// Waits for the next request. Cancel-safe.
-    pub async fn changed(&self) {
-        self.changed.notified().await;
-    }
-}
-
 /// Answers requests from other hosts about this host's commit logs.
 #[derive(Debug, Clone)]
 pub struct Logs {
     desired: watch::Receiver<Arc<Desired>>,
     pids: watch::Receiver<BTreeMap<InstanceName, u32>>,
     account: Option<Account>,
-    cuts: Arc<Cuts>,
+    restarts: Arc<Restarts>,
     /// Allows only one request at a time to read from disk.
     turn: Arc<Turn<()>>,
 }
@@ -134,9 +96,9 @@ impl Logs {
         desired: watch::Receiver<Arc<Desired>>,
         pids: watch::Receiver<BTreeMap<InstanceName, u32>>,
         account: Option<Account>,
-        cuts: Arc<Cuts>,
+        restarts: Arc<Restarts>,
     ) -> Self {
-        Self { desired, pids, account, cuts, turn: Arc::default() }
+        Self { desired, pids, account, restarts, turn: Arc::default() }
     }
 
     /// Returns this host's member of a group, if it replicates with the one on the host that asks.
@@ -264,12 +226,12 @@ impl Logs {
                 "{group} 的日志在 {at} 处有完整的消息，或什么也没有"
             )));
         }
-        self.cuts.want(&member.launch.instance, Some(at));
+        self.restarts.request(&member.launch.instance, None, Reason::TornMessage(at));
         Ok(())
     }
 
     pub(super) fn rejoin(&self, group: &str, from: &HostName) -> Result<(), Refusal> {
-        self.cuts.want(&self.member_as(Role::Slave, group, from)?.launch.instance, None);
+        self.restarts.request(&self.member_as(Role::Slave, group, from)?.launch.instance, None, Reason::OtherBranch);
         Ok(())
     }
 

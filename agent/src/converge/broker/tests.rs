@@ -57,7 +57,7 @@ fn task(goal: &Goal, turns: &watch::Sender<Turns>, pid: u32) -> (Jvm, Fencer) {
         turns: turns.subscribe(),
         peers: Peers::new(goal.desired.host.clone(), Vec::new()).into(),
         account: None,
-        cuts: Default::default(),
+        restarts: Default::default(),
         book: None,
     };
     let name = goal.desired.instances[0].launch.instance.clone();
