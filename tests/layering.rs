@@ -180,7 +180,7 @@ fn the_probe_writes_no_note_and_orders_no_other_host() {
     assert!(writers.contains(&"converge".to_owned()) && !writers.contains(&"probe".to_owned()), "{writers:?}");
 }
 
-/// RocketMQ's account can come to own any folder but the kernel's.
+/// RocketMQ's account can come to own any folder but the kernel's. /proc has one reader.
 #[test]
 fn only_untrusted_opens_by_path() {
     let opens = "fs::read( fs::read) fs::read_to_string fs::read_dir .read_dir( fs::write fs::copy fs::open( File::open File::create \
@@ -192,8 +192,9 @@ fn only_untrusted_opens_by_path() {
     };
     let all = ["agent/src", "agent/git", "agent/remoting"].map(|it| sources(&root().join(it))).concat();
     for path in all.iter().filter(|it| !is_exempt(it)) {
-        for line in without_tests(&fs::read_to_string(path).unwrap()).lines() {
-            let is_the_kernels = ["\"/proc", "\"/sys", "\"/dev"].iter().any(|it| line.contains(it));
+        for line in without_tests(&fs::read_to_string(path).unwrap()).replace("procfs::", "").lines() {
+            let is_the_kernels = ["\"/sys", "\"/dev"].iter().any(|it| line.contains(it))
+                || path.ends_with("host/procfs.rs") && line.contains("\"/proc");
             assert!(is_the_kernels || !opens.split(' ').any(|it| line.contains(it)), "{}: {line}", path.display());
         }
     }

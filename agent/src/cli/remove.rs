@@ -4,7 +4,7 @@ use super::{exit_code, language};
 use crate::{
     config::{inventory::Inventory, settings::Settings},
     control::Leave,
-    host::accounts,
+    host::{accounts, procfs},
     peers::Peers,
     remove::{self, AgentState, Known, Remains},
     supervise::{self, systemd},
@@ -44,7 +44,7 @@ pub(super) struct Remove {
 /// again. Returns only if that fails.
 pub(super) fn instead_of_the_agent(config: &Path, leave: &Leave) -> io::Error {
     // By this name the program is there even if an upgrade has replaced it.
-    let mut command = Command::new("/proc/self/exe");
+    let mut command = Command::new(procfs::OWN_PROGRAM);
     command.arg0("rocketmq-agent").arg("--config").arg(config).args(["remove", "--force", "--of-agent"]);
     if leave.deletes_data {
         command.args(["--delete-data", leave.leaves.as_str()]);

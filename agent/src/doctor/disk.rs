@@ -1,6 +1,7 @@
 //! The file systems that the instances write to.
 
 use super::{Check, Finding, Host};
+use crate::host::procfs;
 use rocketmq_agent_domain::{language::Text, vocabulary::Size};
 use std::{
     collections::BTreeMap,
@@ -32,7 +33,7 @@ fn run(host: &Host) -> Vec<Finding> {
     let Some(in_file) = host.in_file() else {
         return vec![Finding::skipped(text!("no valid cluster file", "没有可用的集群文件"))];
     };
-    let mounts = mounts(&fs::read_to_string("/proc/self/mountinfo").unwrap_or_default());
+    let mounts = mounts(&procfs::read("self/mountinfo").unwrap_or_default());
     let stores = host.instances().iter().filter_map(|it| it.launch.store.as_ref());
     let stores = stores.flat_map(|store| [store.root.clone(), store.commit_log.clone()]);
     // One finding per disk, however many folders are on it.

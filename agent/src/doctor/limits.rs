@@ -1,9 +1,8 @@
 //! The limits that the JVMs run under.
 
 use super::{Check, Finding, Host, sysctl};
-use crate::host::accounts;
+use crate::host::{accounts, procfs};
 use rocketmq_agent_domain::language::Text;
-use std::fs;
 
 pub(super) static CHECK: Check = Check {
     id: "limits",
@@ -61,7 +60,7 @@ fn run(host: &Host) -> Vec<Finding> {
 }
 
 fn open_files_of(pid: u32) -> Option<u64> {
-    hard_limit(&fs::read_to_string(format!("/proc/{pid}/limits")).ok()?)
+    hard_limit(&procfs::read(format!("{pid}/limits")).ok()?)
 }
 
 /// Returns the hard limit, the second number in `Max open files 1024 655350 files`.

@@ -1,9 +1,12 @@
 //! The ports of this host's instances.
 
 use super::{Check, Finding, Host};
-use crate::supervise::{process, sockets::Sockets};
+use crate::{
+    host::procfs,
+    supervise::{process, sockets::Sockets},
+};
 use rocketmq_agent_domain::language::Text;
-use std::{fs, io, ops::RangeInclusive};
+use std::{io, ops::RangeInclusive};
 
 pub(super) static CHECK: Check = Check {
     id: "ports",
@@ -90,7 +93,7 @@ struct HandedOut {
 
 impl HandedOut {
     fn read() -> io::Result<Self> {
-        let read = |name: &str| fs::read_to_string(format!("/proc/sys/net/ipv4/{name}"));
+        let read = |name: &str| procfs::read(format!("sys/net/ipv4/{name}"));
         Ok(Self::of(&read("ip_local_port_range")?, &read("ip_local_reserved_ports")?))
     }
 

@@ -1,8 +1,8 @@
 //! Swap.
 
 use super::{Check, Finding, Host, sysctl};
+use crate::host::procfs;
 use rocketmq_agent_domain::language::Text;
-use std::fs;
 
 pub(super) static CHECK: Check = Check {
     id: "swap",
@@ -20,12 +20,7 @@ pub(super) static CHECK: Check = Check {
 };
 
 fn run(_: &Host) -> Vec<Finding> {
-    let meminfo = fs::read_to_string("/proc/meminfo").unwrap_or_default();
-    vec![judge_swap(swap_total(&meminfo), sysctl::value("vm.swappiness"))]
-}
-
-fn swap_total(meminfo: &str) -> Option<u64> {
-    meminfo.lines().find_map(|line| line.strip_prefix("SwapTotal:")?.split_whitespace().next()?.parse().ok())
+    vec![judge_swap(procfs::number("meminfo", "SwapTotal:"), sysctl::value("vm.swappiness"))]
 }
 
 fn judge_swap(kibibytes: Option<u64>, swappiness: Option<u64>) -> Finding {
@@ -53,6 +48,5 @@ mod tests {
         assert_eq!(judge_swap(Some(0), Some(60)).verdict, CheckStatus::Ok);
         assert_eq!(judge_swap(Some(4096), Some(60)).verdict, CheckStatus::Warn);
         assert_eq!(judge_swap(Some(4096), Some(1)).verdict, CheckStatus::Ok);
-        assert_eq!(swap_total("MemTotal: 1 kB\nSwapTotal:       2048 kB\n"), Some(2048));
     }
 }

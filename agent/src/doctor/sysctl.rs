@@ -2,8 +2,8 @@
 //! and a host may have its own reasons.
 
 use super::{Check, Finding, Host};
+use crate::host::procfs;
 use rocketmq_agent_domain::language::Text;
-use std::fs;
 
 pub(super) static CHECK: Check = Check {
     id: "sysctl",
@@ -72,7 +72,7 @@ const SETTINGS: [Setting; 4] = [
 
 /// Returns the value that the kernel uses now.
 pub(super) fn value(name: &str) -> Option<u64> {
-    fs::read_to_string(format!("/proc/sys/{}", name.replace('.', "/"))).ok()?.trim().parse().ok()
+    procfs::read(format!("sys/{}", name.replace('.', "/"))).ok()?.trim().parse().ok()
 }
 
 fn run(_: &Host) -> Vec<Finding> {

@@ -1,11 +1,10 @@
 //! The files of a predecessor: its data, which change their owner, and its configuration, which stays its own. A process can
 //! name any path. So the agent reads and writes as its account, and gives away only what that account owns.
 
-use super::process;
 use crate::{
     host::{
         accounts::{self, Account},
-        files, owners, unprivileged,
+        files, owners, procfs, unprivileged,
         untrusted::{self, paths},
     },
     store::binds,
@@ -88,7 +87,7 @@ fn elsewhere(folder: &Path) -> rocketmq_agent_domain::language::Text {
 
 /// Returns whether a process has the lock or a log file in a folder open. In a container it knows them by other paths.
 fn is_used(folder: &Path, pid: u32) -> anyhow::Result<bool> {
-    let open = BTreeSet::from_iter(process::descriptors(pid).flat_map(fs::metadata).map(|it| (it.dev(), it.ino())));
+    let open = BTreeSet::from_iter(procfs::open_files(pid).flat_map(|it| it.metadata()).map(|it| (it.dev(), it.ino())));
     let names = files::entries(folder)?.into_iter().filter(|it| it == "lock" || it.parse::<u64>().is_ok());
     Ok(names.flat_map(|it| fs::symlink_metadata(folder.join(it))).any(|it| open.contains(&(it.dev(), it.ino()))))
 }

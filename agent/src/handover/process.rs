@@ -1,7 +1,7 @@
 //! Finds the JVM that somebody else has started for an instance, and reads how it runs.
 
 use crate::{
-    host::java,
+    host::{java, procfs},
     supervise::{
         process::{Identity, command_line},
         sockets::Sockets,
@@ -21,24 +21,16 @@ use std::{
 
 const VARIABLES: [&str; 8] = ["ROCKETMQ_HOME", "NAMESRV_ADDR", "JAVA_HOME", "HOME", "LANG", "LC_ALL", "TZ", "PATH"];
 
-pub(super) fn all() -> impl Iterator<Item = u32> {
-    fs::read_dir("/proc").into_iter().flatten().filter_map(|it| it.ok()?.file_name().to_str()?.parse().ok())
-}
-
 /// Returns a file of a process; empty if that has ended.
 pub(super) fn read(pid: u32, file: &str) -> String {
-    String::from_utf8_lossy(&fs::read(format!("/proc/{pid}/{file}")).unwrap_or_default()).into_owned()
+    procfs::read(format!("{pid}/{file}")).unwrap_or_default()
 }
 
 /// Returns the numbers in a line of such a file.
 pub(super) fn numbers(pid: u32, file: &str, start: &str) -> Vec<u32> {
     let text = read(pid, file);
-    let line = text.lines().find_map(|line| line.strip_prefix(start)).unwrap_or_default();
+    let line = procfs::field(&text, start).unwrap_or_default();
     line.split_whitespace().filter_map(|it| it.parse().ok()).collect()
-}
-
-pub(super) fn descriptors(pid: u32) -> impl Iterator<Item = PathBuf> {
-    fs::read_dir(format!("/proc/{pid}/fd")).into_iter().flatten().flatten().map(|it| it.path())
 }
 
 pub(super) fn lives(process: &Identity) -> bool {
@@ -50,10 +42,14 @@ pub(super) fn find(launch: &Launch) -> Option<Identity> {
     let (class, port) = (main_class(launch.role), *launch.ports.first()?);
     let listens = |pid: &u32| {
         let sockets = Sockets::of(if super::starter::container(*pid).is_some() { *pid } else { std::process::id() });
-        let names = Vec::from_iter(sockets.listening(port).iter().map(|it| PathBuf::from(format!("socket:[{it}]"))));
-        descriptors(*pid).any(|it| fs::read_link(it).is_ok_and(|target| names.contains(&target)))
+        let names = Vec::from_iter(sockets.listening(port).iter().copied().map(procfs::socket));
+        procfs::open_files(*pid).any(|it| names.contains(&it.target))
     };
-    let pid = all().filter(|pid| read(*pid, "cmdline").split('\0').any(|word| word == class)).find(listens)?;
+    let pid = procfs::pids()
+        .ok()?
+        .into_iter()
+        .filter(|pid| read(*pid, "cmdline").split('\0').any(|word| word == class))
+        .find(listens)?;
     Identity::read(pid).ok()?
 }
 
@@ -64,18 +60,17 @@ pub(super) fn describe(pid: u32, launch: &Launch) -> anyhow::Result<Predecessor>
     ensure!(uids.iter().all(|it| it == uid), text!("it runs with several user ids", "它以多个用户 id 运行"));
     // An update replaces the program of a running process.
     let link = |name| {
-        fs::read_link(format!("/proc/{pid}/{name}"))
+        procfs::link(format!("{pid}/{name}"))
             .map(|it| PathBuf::from(it.to_string_lossy().trim_end_matches(" (deleted)")))
     };
-    let (program, environment) = (link("exe")?, read(pid, "environ"));
-    let variables = environment.split('\0').filter_map(|it| it.split_once('=')).filter(|it| VARIABLES.contains(&it.0));
+    let program = link("exe")?;
     Ok(Predecessor {
         pid,
         uid: *uid,
         gid: *gid,
         arguments: command_line(pid)?.into_iter().flatten().skip(1).collect(),
         directory: link("cwd")?,
-        environment: variables.map(|(name, value)| (name.to_owned(), value.to_owned())).collect(),
+        environment: procfs::environment(pid).into_iter().filter(|it| VARIABLES.contains(&it.0.as_str())).collect(),
         files: numbers(pid, "limits", "Max open files").first().map(|it| u64::from(*it)),
         java_home: java_home(&program).filter(|_| !is_same_java(&program, launch)),
         program,

@@ -1,7 +1,10 @@
 //! Finds what has started a process, and what would start it again.
 
-use super::process::{all, numbers, read};
-use crate::{host::files, supervise::systemd::foreign};
+use super::process::{numbers, read};
+use crate::{
+    host::{files, procfs},
+    supervise::systemd::foreign,
+};
 use anyhow::{bail, ensure};
 use rocketmq_agent_domain::{language::Text, operations::adoption::Starter};
 use std::{iter::successors, path::Path};
@@ -43,7 +46,7 @@ pub(super) async fn of(pid: u32) -> anyhow::Result<Starter> {
     let line = Vec::from_iter(successors(Some(pid), |it| numbers(*it, "status", "PPid:").pop()).take(32));
     let waits = |it: &&u32| **it == pid || WRAPPERS.contains(&name(**it).as_str()) || name(**it).ends_with(".sh");
     let (own, above) = line.split_at(line.iter().take_while(waits).count());
-    let mut others = all().filter(|it| !own.contains(it) && self::group(*it) == group);
+    let mut others = procfs::pids().into_iter().flatten().filter(|it| !own.contains(it) && self::group(*it) == group);
     if let Some(id) = container(pid) {
         ensure!(
             !others.any(|it| name(it) == "java"),

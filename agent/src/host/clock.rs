@@ -1,5 +1,6 @@
 //! The time of day.
 
+use super::procfs;
 use rocketmq_agent_domain::vocabulary::Timestamp;
 use std::time::SystemTime;
 
@@ -28,7 +29,7 @@ pub fn in_words(at: Timestamp) -> String {
 /// # Errors
 /// /proc cannot be read.
 pub fn boot_id() -> std::io::Result<String> {
-    Ok(std::fs::read_to_string("/proc/sys/kernel/random/boot_id")?.trim().to_owned())
+    Ok(procfs::read("sys/kernel/random/boot_id")?.trim().to_owned())
 }
 
 #[cfg(test)]

@@ -1,10 +1,11 @@
 //! This host's memory and addresses, and which host of the cluster file it is.
 
+use super::procfs;
 use rocketmq_agent_domain::{
     topology::Topology,
     vocabulary::{HostName, Size},
 };
-use std::{fs, io, net::IpAddr};
+use std::{io, net::IpAddr};
 use sysinfo::System;
 
 /// Why a fact about this host is unknown.
@@ -105,14 +106,14 @@ fn choose(topology: &Topology, own_name: &str, addresses: &[IpAddr]) -> Result<H
 
 /// Returns the first two numbers of the kernel's version, such as (3, 10).
 pub fn kernel() -> Option<(u32, u32)> {
-    let release = fs::read_to_string("/proc/sys/kernel/osrelease").ok()?;
+    let release = procfs::read("sys/kernel/osrelease").ok()?;
     let mut numbers = release.split(|c: char| !c.is_ascii_digit()).map(str::parse);
     Some((numbers.next()?.ok()?, numbers.next()?.ok()?))
 }
 
 /// Returns the size of the kernel's pages in bytes.
 pub fn page_size() -> Option<u64> {
-    let maps = fs::read_to_string("/proc/self/smaps").ok()?;
+    let maps = procfs::read("self/smaps").ok()?;
     let size = maps.lines().find_map(|line| line.strip_prefix("KernelPageSize:"))?;
     Some(size.trim().trim_end_matches(" kB").parse::<u64>().ok()? << 10)
 }
@@ -120,7 +121,7 @@ pub fn page_size() -> Option<u64> {
 /// Returns whether the program on disk was replaced since this process started, as an upgrade or a downgrade does. The
 /// kernel then adds ` (deleted)` to the target of `/proc/self/exe` (proc(5)).
 pub fn is_program_replaced() -> bool {
-    fs::read_link("/proc/self/exe").is_ok_and(|program| program.as_os_str().as_encoded_bytes().ends_with(b" (deleted)"))
+    procfs::link("self/exe").is_ok_and(|program| program.as_os_str().as_encoded_bytes().ends_with(b" (deleted)"))
 }
 
 fn names(topology: &Topology) -> String {

@@ -2,6 +2,7 @@
 
 use super::{
     files::{self, Doing, FileError},
+    procfs,
     untrusted::{self, paths},
 };
 use rocketmq_agent_domain::{language::Text, vocabulary::chain};
@@ -15,11 +16,11 @@ pub struct MissingMounts(Result<Vec<PathBuf>, FileError>);
 
 impl MissingMounts {
     pub fn read() -> Self {
-        let read = |file: &str| {
-            let bytes = untrusted::if_there(paths::read(file)).map_err(files::failed(Doing::Read, Path::new(file)))?;
-            Ok(String::from_utf8_lossy(&bytes.unwrap_or_default()).into_owned())
-        };
-        Self(read("/etc/fstab").and_then(|wanted| Ok(missing_in(&wanted, &read("/proc/self/mounts")?))))
+        let (fstab, failed) = ("/etc/fstab", |name| files::failed(Doing::Read, Path::new(name)));
+        Self(untrusted::if_there(paths::read(fstab)).map_err(failed(fstab)).and_then(|wanted| {
+            let mounted = untrusted::if_there(procfs::read("self/mounts")).map_err(failed("/proc/self/mounts"))?;
+            Ok(missing_in(&String::from_utf8_lossy(&wanted.unwrap_or_default()), &mounted.unwrap_or_default()))
+        }))
     }
 
     /// Returns why a folder may not show what its disk has, as the end of a sentence about it.

@@ -5,13 +5,9 @@
 //! expensive: the kernel walks a table as large as its memory allows. That takes 10 ms each time, however few sockets
 //! there are.
 
-use crate::supervise::sockets::Socket;
+use crate::{host::procfs, supervise::sockets::Socket};
 use rocketmq_agent_domain::{health::facts::HaConnection, vocabulary::Fact};
-use std::{
-    fs,
-    path::PathBuf,
-    time::{Duration, Instant},
-};
+use std::time::{Duration, Instant};
 
 /// The time that a new connection takes to settle. A slave reports itself 5 s after it connects
 /// (`haSendHeartbeatInterval`), and its master counts it from then on.
@@ -111,21 +107,19 @@ pub(super) fn see_all(all: &mut [Replication], pid: u32, sockets: Fact<Vec<Socke
 pub(super) struct OpenSocket {
     pid: u32,
     socket: Socket,
-    file: PathBuf,
+    file: procfs::OpenFile,
     at: Instant,
 }
 
 impl OpenSocket {
     /// Finds the socket. `None` if the process does not have it, or if this account may not look.
     pub(super) fn find(pid: u32, socket: Socket) -> Option<Self> {
-        let files = fs::read_dir(format!("/proc/{pid}/fd")).ok()?;
-        let held = |file: PathBuf| Self { pid, socket: socket.clone(), file, at: Instant::now() };
-        files.flatten().map(|file| held(file.path())).find(OpenSocket::is_open)
+        let target = procfs::socket(socket.inode());
+        Some(Self { pid, socket, file: procfs::open_files(pid).find(|it| it.target == target)?, at: Instant::now() })
     }
 
     fn is_open(&self) -> bool {
-        let target = format!("socket:[{}]", self.socket.inode());
-        fs::read_link(&self.file).is_ok_and(|found| found.as_os_str() == target.as_str())
+        self.file.is_open()
     }
 
     fn stands(&self) -> bool {

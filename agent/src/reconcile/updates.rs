@@ -1,6 +1,7 @@
 //! Finds the JVMs whose Java or libc an update has replaced. It reads a process's mappings once, because a broker has
 //! thousands of them. After that it only compares the files.
 
+use crate::host::procfs;
 use rocketmq_agent_domain::{
     desired::{Desired, launch::Launch},
     health::{finding::JAVA_REPLACED, report::InstanceReport},
@@ -8,7 +9,7 @@ use rocketmq_agent_domain::{
 };
 use std::{
     collections::BTreeMap,
-    fs::{self, File},
+    fs,
     io::{BufRead, BufReader},
     os::unix::fs::MetadataExt,
     path::{Path, PathBuf},
@@ -39,7 +40,7 @@ impl Updates {
         let Some(pid) = report.pid else { return false };
         // A JVM that answers has loaded its libraries.
         if report.answers && self.0.get(&launch.instance).is_none_or(|known| known.pid != pid) {
-            let maps = File::open(format!("/proc/{pid}/maps"));
+            let maps = procfs::open(format!("{pid}/maps"));
             let libraries = maps.map(|maps| libraries(BufReader::new(maps))).unwrap_or_default();
             self.0.insert(launch.instance.clone(), Process { pid, libraries, replaced_at: None });
         }

@@ -7,7 +7,7 @@ use super::{
     record::Marks,
     sockets::Sockets,
 };
-use crate::host::{accounts::Account, unprivileged, untrusted};
+use crate::host::{accounts::Account, procfs, unprivileged, untrusted};
 use rocketmq_agent_domain::{
     desired::launch::Launch,
     observed::{
@@ -89,18 +89,13 @@ fn disk(path: &Path) -> Option<Disk> {
 
 /// Returns this host's total and available memory.
 pub(super) fn memory() -> Option<Memory> {
-    let text = fs::read_to_string("/proc/meminfo").ok()?;
-    let bytes = |name: &str| {
-        let line = text.lines().find_map(|line| line.strip_prefix(name)?.strip_prefix(':'))?;
-        Some(line.split_whitespace().next()?.parse::<u64>().ok()? << 10)
-    };
+    let bytes = |name: &str| Some(procfs::number("meminfo", &format!("{name}:"))? << 10);
     Some(Memory { total: bytes("MemTotal")?, available: bytes("MemAvailable")? })
 }
 
 /// Returns how often the kernel has killed a process for lack of memory since boot (Linux 4.13 and later).
 pub(super) fn oom_kills() -> Option<u64> {
-    let text = fs::read_to_string("/proc/vmstat").ok()?;
-    text.lines().find_map(|line| line.strip_prefix("oom_kill ")?.parse().ok())
+    procfs::number("vmstat", "oom_kill ")
 }
 
 fn oom(process: &Identity, marks: &Marks) -> Oom {
@@ -115,7 +110,7 @@ fn oom(process: &Identity, marks: &Marks) -> Oom {
 
 fn in_first_pid_namespace() -> bool {
     // Linux `include/linux/proc_ns.h`: PROC_PID_INIT_INO.
-    fs::read_link("/proc/self/ns/pid").is_ok_and(|name| name == Path::new("pid:[4026531836]"))
+    procfs::link("self/ns/pid").is_ok_and(|name| name == Path::new("pid:[4026531836]"))
 }
 
 /// Returns the kernel's log, one record per line. `None` without permission to read it.

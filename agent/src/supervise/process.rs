@@ -1,8 +1,8 @@
 //! Reads facts about processes from /proc, such as their start time and open files. Without root, other users' open
 //! files are not visible.
 
-pub use crate::host::clock::boot_id;
-use crate::host::untrusted::paths;
+use crate::host::procfs;
+pub use crate::host::{clock::boot_id, procfs::OpenFile};
 use rocketmq_agent_domain::{
     health::hang::Activity,
     observed::ended::Occupant,
@@ -10,7 +10,7 @@ use rocketmq_agent_domain::{
 };
 use serde::{Deserialize, Serialize};
 use std::{
-    fs, io,
+    io,
     path::{Path, PathBuf},
 };
 
@@ -42,8 +42,8 @@ impl Identity {
     /// # Errors
     /// /proc/stat cannot be read.
     pub fn started_at(&self) -> io::Result<Timestamp> {
-        let stat = fs::read_to_string("/proc/stat")?;
-        let boot = stat.lines().find_map(|line| line.strip_prefix("btime ")?.trim().parse::<u64>().ok());
+        let stat = procfs::read("stat")?;
+        let boot = procfs::field(&stat, "btime ").and_then(|it| it.parse::<u64>().ok());
         let boot = boot.ok_or_else(|| io::Error::other(text!("no btime in /proc/stat", "/proc/stat 中没有 btime")))?;
         Ok(Timestamp(boot * 1000 + self.start_ticks * 1000 / TICKS_PER_SECOND))
     }
@@ -73,7 +73,7 @@ pub fn boot() -> io::Result<Boot> {
 
 /// Returns a process's start time in ticks. `None` if there is no such process, or if it is a zombie.
 fn start_ticks(pid: u32) -> io::Result<Option<u64>> {
-    let stat = match gone_is_none(fs::read_to_string(format!("/proc/{pid}/stat")))? {
+    let stat = match gone_is_none(procfs::read(format!("{pid}/stat")))? {
         Some(stat) => stat,
         None => return Ok(None),
     };
@@ -95,8 +95,8 @@ fn stat_fields(stat: &str) -> Option<Vec<&str>> {
 /// # Errors
 /// /proc cannot be read.
 pub fn waits_for_disk(pid: u32) -> io::Result<bool> {
-    for task in fs::read_dir(format!("/proc/{pid}/task"))? {
-        let stat = gone_is_none(paths::read_to_string(task?.path().join("stat")))?.unwrap_or_default();
+    for thread in procfs::threads(pid)? {
+        let stat = gone_is_none(procfs::read(format!("{pid}/task/{thread}/stat")))?.unwrap_or_default();
         if stat_fields(&stat).is_some_and(|fields| fields.first() == Some(&"D")) {
             return Ok(true);
         }
@@ -106,14 +106,13 @@ pub fn waits_for_disk(pid: u32) -> io::Result<bool> {
 
 /// Returns the id of a process's thread. The kernel keeps 15 bytes of its name.
 pub fn thread_named(pid: u32, name: &str) -> Option<u32> {
-    let mut all =
-        fs::read_dir(format!("/proc/{pid}/task")).ok()?.filter_map(|it| it.ok()?.file_name().to_str()?.parse().ok());
-    all.find(|id| fs::read_to_string(format!("/proc/{pid}/task/{id}/comm")).is_ok_and(|it| it.trim_end() == name))
+    let mut all = procfs::threads(pid).ok()?.into_iter();
+    all.find(|id| procfs::read(format!("{pid}/task/{id}/comm")).is_ok_and(|it| it.trim_end() == name))
 }
 
 /// Returns whether a thread runs or waits for a processor.
 pub fn is_runnable(pid: u32, thread: u32) -> bool {
-    let stat = fs::read_to_string(format!("/proc/{pid}/task/{thread}/stat")).unwrap_or_default();
+    let stat = procfs::read(format!("{pid}/task/{thread}/stat")).unwrap_or_default();
     stat_fields(&stat).is_some_and(|fields| fields.first() == Some(&"R"))
 }
 
@@ -122,13 +121,13 @@ pub fn is_runnable(pid: u32, thread: u32) -> bool {
 /// # Errors
 /// /proc cannot be read, or the process has ended.
 pub fn activity(pid: u32) -> io::Result<Activity> {
-    let stat = fs::read_to_string(format!("/proc/{pid}/stat"))?;
+    let stat = procfs::read(format!("{pid}/stat"))?;
     // Linux `fs/proc/array.c`: T means stopped by a signal, t stopped by a tracer. Both stop all threads.
     Ok(match stat_fields(&stat).and_then(|fields| fields.first().copied()) {
         Some("T") => Activity::Stopped,
         Some("t") => Activity::Traced,
         _ if waits_for_disk(pid)? => Activity::WaitsForDisk,
-        _ if fs::read_to_string("/proc/pressure/cpu").is_ok_and(|text| is_short_of_cpu(&text)) => Activity::WaitsForCpu,
+        _ if procfs::read("pressure/cpu").is_ok_and(|text| is_short_of_cpu(&text)) => Activity::WaitsForCpu,
         _ => Activity::Runs,
     })
 }
@@ -145,8 +144,7 @@ fn is_short_of_cpu(text: &str) -> bool {
 /// Returns how many bytes a process has written, counted when pages become dirty. `None` if this account may not read
 /// it.
 pub fn written_bytes(pid: u32) -> Option<u64> {
-    let io = fs::read_to_string(format!("/proc/{pid}/io")).ok()?;
-    io.lines().find_map(|line| line.strip_prefix("write_bytes: ")?.parse().ok())
+    procfs::number(format!("{pid}/io"), "write_bytes:")
 }
 
 /// Returns a process's command line, or `None` if it does not run.
@@ -154,45 +152,14 @@ pub fn written_bytes(pid: u32) -> Option<u64> {
 /// # Errors
 /// /proc cannot be read.
 pub fn command_line(pid: u32) -> io::Result<Option<Vec<String>>> {
-    let text = gone_is_none(fs::read(format!("/proc/{pid}/cmdline")))?;
-    Ok(text.map(|text| {
-        let text = text.strip_suffix(b"\0").unwrap_or(&text);
-        text.split(|byte| *byte == 0).map(|part| String::from_utf8_lossy(part).into_owned()).collect()
-    }))
+    let text = gone_is_none(procfs::read(format!("{pid}/cmdline")))?;
+    Ok(text.map(|text| text.strip_suffix('\0').unwrap_or(&text).split('\0').map(str::to_owned).collect()))
 }
 
 /// Returns a pid together with the name of its program.
 pub fn occupant(pid: u32) -> Occupant {
-    let program = fs::read_to_string(format!("/proc/{pid}/comm")).ok().map(|name| name.trim().to_owned());
+    let program = procfs::read(format!("{pid}/comm")).ok().map(|name| name.trim().to_owned());
     Occupant { pid: Some(pid), program }
-}
-
-/// An open file of a process.
-#[derive(Debug, Clone, PartialEq, Eq)]
-pub struct OpenFile {
-    pub pid: u32,
-    /// The file descriptor in that process.
-    pub fd: u32,
-    /// The link in /proc: a path, followed by ` (deleted)` if the file was deleted, or `socket:[inode]`.
-    pub target: PathBuf,
-}
-
-impl OpenFile {
-    /// Returns the file's metadata, even if it was deleted.
-    ///
-    /// # Errors
-    /// The file was closed, or the process belongs to another user.
-    pub fn metadata(&self) -> io::Result<fs::Metadata> {
-        fs::metadata(format!("/proc/{}/fd/{}", self.pid, self.fd))
-    }
-
-    /// Returns the file's fdinfo: its flags and locks.
-    ///
-    /// # Errors
-    /// The file was closed, or the process belongs to another user.
-    pub fn info(&self) -> io::Result<String> {
-        fs::read_to_string(format!("/proc/{}/fdinfo/{}", self.pid, self.fd))
-    }
 }
 
 /// Returns the open files whose link in /proc is `wanted`, of all processes that this account may inspect.
@@ -200,19 +167,7 @@ impl OpenFile {
 /// # Errors
 /// /proc itself cannot be listed.
 pub fn open_files(wanted: impl Fn(&Path) -> bool) -> io::Result<Vec<OpenFile>> {
-    let mut found = Vec::new();
-    for entry in fs::read_dir("/proc")? {
-        let Some(pid) = number(&entry?) else { continue };
-        // Skip processes that have ended or belong to other users.
-        let Ok(files) = fs::read_dir(format!("/proc/{pid}/fd")) else { continue };
-        for file in files.flatten() {
-            let (Some(fd), Ok(target)) = (number(&file), fs::read_link(file.path())) else { continue };
-            if wanted(&target) {
-                found.push(OpenFile { pid, fd, target });
-            }
-        }
-    }
-    Ok(found)
+    Ok(procfs::pids()?.into_iter().flat_map(procfs::open_files).filter(|it| wanted(&it.target)).collect())
 }
 
 /// Returns who owns one of these sockets, or an unknown process if none was found.
@@ -220,13 +175,9 @@ pub fn open_files(wanted: impl Fn(&Path) -> bool) -> io::Result<Vec<OpenFile>> {
 /// # Errors
 /// /proc itself cannot be listed.
 pub fn socket_owner(inodes: &[u64]) -> io::Result<Occupant> {
-    let names: Vec<PathBuf> = inodes.iter().map(|inode| PathBuf::from(format!("socket:[{inode}]"))).collect();
+    let names: Vec<PathBuf> = inodes.iter().copied().map(procfs::socket).collect();
     let files = open_files(|target| names.iter().any(|name| name == target))?;
     Ok(files.first().map(|file| occupant(file.pid)).unwrap_or_default())
-}
-
-fn number(entry: &fs::DirEntry) -> Option<u32> {
-    entry.file_name().to_str()?.parse().ok()
 }
 
 fn gone_is_none<T>(result: io::Result<T>) -> io::Result<Option<T>> {
@@ -306,7 +257,7 @@ mod tests {
     fn an_open_file_is_found_by_its_path_and_a_socket_by_its_inode() {
         let folder = tempfile::tempdir().unwrap();
         let path = folder.path().canonicalize().unwrap().join("file");
-        let file = fs::File::create(&path).unwrap();
+        let file = std::fs::File::create(&path).unwrap();
         let found = open_files(|target| target == path).unwrap();
         assert_eq!(found.iter().map(|file| file.pid).collect::<Vec<_>>(), [std::process::id()]);
         assert!(found[0].info().unwrap().contains("flags:"));

@@ -3,10 +3,10 @@
 
 mod diag;
 
+use crate::host::procfs;
 use std::{
-    fs, io,
+    io,
     net::{IpAddr, Ipv4Addr, Ipv6Addr, SocketAddr},
-    path::Path,
 };
 
 /// Socket states as /proc/net/tcp writes them (Linux `include/net/tcp_states.h`).
@@ -53,16 +53,16 @@ impl Sockets {
     /// # Errors
     /// An existing table cannot be read.
     pub fn read() -> io::Result<Self> {
-        let mut sockets = parse(&fs::read_to_string("/proc/net/tcp")?);
-        if Path::new("/proc/net/tcp6").exists() {
-            sockets.extend(parse(&fs::read_to_string("/proc/net/tcp6")?));
+        let mut sockets = parse(&procfs::read("net/tcp")?);
+        if let Some(table) = crate::host::untrusted::if_there(procfs::read("net/tcp6"))? {
+            sockets.extend(parse(&table));
         }
         Ok(Self(sockets))
     }
 
     /// Reads those of a process's network namespace. One that has ended has none.
     pub fn of(pid: u32) -> Self {
-        let table = |name| parse(&fs::read_to_string(format!("/proc/{pid}/net/{name}")).unwrap_or_default());
+        let table = |name| parse(&procfs::read(format!("{pid}/net/{name}")).unwrap_or_default());
         Self(["tcp", "tcp6"].map(table).concat())
     }
 

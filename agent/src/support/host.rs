@@ -1,7 +1,6 @@
 //! The versions on this host, and what its journal says about RocketMQ.
 
-use crate::host::java;
-use crate::host::untrusted::paths;
+use crate::host::{java, procfs};
 use std::process::Command;
 use sysinfo::System;
 
@@ -10,23 +9,23 @@ const LINES: &str = "5000";
 
 /// Returns the versions of everything that matters, one per line.
 pub(super) fn versions() -> String {
-    let file = |path: &str| paths::read_to_string(path).map(|text| text.trim().to_owned()).unwrap_or_default();
+    let file = |name: &str| procfs::read(name).map(|text| text.trim().to_owned()).unwrap_or_default();
     let told = |told: Option<String>| told.unwrap_or_else(|| "unknown".to_owned());
     let java = match java::find(None, |_| true) {
         Ok(java) => format!("{} ({})", java.full_version, java.home.display()),
         Err(error) => error.to_string(),
     };
-    let memory = file("/proc/meminfo").lines().next().map(str::to_owned);
+    let memory = file("meminfo").lines().next().map(str::to_owned);
     let cpus = std::thread::available_parallelism().ok().map(|count| count.to_string());
     [
         format!("rocketmq-agent {}", env!("CARGO_PKG_VERSION")),
         format!("system: {}", told(System::long_os_version().ok())),
         format!("kernel: {}", told(System::kernel_version().ok())),
-        format!("first process: {}", file("/proc/1/comm")),
+        format!("first process: {}", file("1/comm")),
         format!("java, the one that is preferred: {java}"),
         format!("CPUs: {}", told(cpus)),
         told(memory),
-        format!("load: {}", file("/proc/loadavg")),
+        format!("load: {}", file("loadavg")),
         format!("up: {} s", told(System::uptime().ok().map(|seconds| seconds.to_string()))),
     ]
     .join("\n")

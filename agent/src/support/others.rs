@@ -7,7 +7,7 @@ use crate::{
         Client, Collect, ControlError,
         audit::{Audit, Line, Who},
     },
-    host::web::Refusal,
+    host::{procfs, web::Refusal},
     sync::TakesOrders,
 };
 use axum::{body::Body, http::StatusCode, response::IntoResponse};
@@ -106,7 +106,7 @@ pub fn for_other_hosts(config: &Path, audit: Audit) -> TakesOrders {
 
 /// Runs `support` as a process of its own, which can be ended if a disk hangs, and does not grow the agent.
 fn make(config: PathBuf, threads: bool) -> io::Result<Vec<u8>> {
-    let mut command = Command::new("/proc/self/exe");
+    let mut command = Command::new(procfs::OWN_PROGRAM);
     command.arg("--config").arg(config).args(["support", "--output", "-"]).args(threads.then_some("--threads"));
     let mut child = command.stdin(Stdio::null()).stdout(Stdio::piped()).spawn()?;
     let (stdout, (done, read)) = (child.stdout.take(), mpsc::channel());

@@ -3,8 +3,11 @@
 
 use super::Archive;
 use crate::{
-    host::untrusted::paths,
-    host::{accounts::Account, unprivileged, untrusted},
+    host::{
+        accounts::Account,
+        procfs::{self, field},
+        unprivileged, untrusted,
+    },
     supervise::{self, process},
 };
 use rocketmq_agent_domain::{
@@ -19,7 +22,6 @@ use rustix::{
 };
 use std::{
     collections::BTreeSet,
-    fs,
     io::{self, Read, Seek, SeekFrom},
     path::Path,
     thread,
@@ -72,18 +74,14 @@ pub(super) fn add(archive: &mut Archive, folder: &str, launch: &Launch, account:
 
 /// Returns id, state, waiting place in the kernel and name of each thread.
 fn states(pid: u32) -> String {
-    let tasks = fs::read_dir(format!("/proc/{pid}/task")).into_iter().flatten().flatten();
-    let line = |task: fs::DirEntry| {
-        let read = |name| paths::read_to_string(task.path().join(name)).unwrap_or_default();
+    let tasks = procfs::threads(pid).into_iter().flatten();
+    let line = |task: u32| {
+        let read = |name| procfs::read(format!("{pid}/task/{task}/{name}")).unwrap_or_default();
         let status = read("status");
         let [state, name] = ["State:", "Name:"].map(|key| field(&status, key).unwrap_or_default());
-        format!("{}\t{state}\t{}\t{name}\n", task.file_name().display(), read("wchan"))
+        format!("{task}\t{state}\t{}\t{name}\n", read("wchan"))
     };
     tasks.map(line).collect()
-}
-
-fn field<'a>(status: &'a str, key: &str) -> Option<&'a str> {
-    status.lines().find_map(|line| line.strip_prefix(key)).map(str::trim)
 }
 
 fn dump(pid: u32, console: &Path, account: Option<Account>) -> io::Result<String> {
@@ -94,7 +92,7 @@ fn dump(pid: u32, console: &Path, account: Option<Account>) -> io::Result<String
         Err(Errno::NOSYS) => None,
         opened => Some(opened?),
     };
-    let status = fs::read_to_string(format!("/proc/{pid}/status"))?;
+    let status = procfs::read(format!("{pid}/status"))?;
     let caught = field(&status, "SigCgt:").and_then(|mask| u64::from_str_radix(mask, 16).ok()).unwrap_or_default();
     // The signal would end a JVM that has just started or has -Xrs, and many other programs.
     if field(&status, "Name:") != Some("java") || caught & (1 << (Signal::QUIT.as_raw() - 1)) == 0 {
@@ -144,9 +142,9 @@ mod tests {
         let mut command = Command::new("env");
         command.arg("--default-signal=QUIT").arg(program);
         command.args(["-c", &format!("{script}; echo started; read line; read line")]).stdin(Stdio::piped());
-        let mut child = command.stdout(fs::File::create(&console).unwrap()).spawn().unwrap();
+        let mut child = command.stdout(std::fs::File::create(&console).unwrap()).spawn().unwrap();
         let began = Instant::now();
-        while fs::read(&console).unwrap().is_empty() {
+        while std::fs::read(&console).unwrap().is_empty() {
             assert!(began.elapsed() < Duration::from_secs(60), "it does not start");
             thread::yield_now();
         }

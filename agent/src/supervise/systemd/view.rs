@@ -2,9 +2,11 @@
 //! their configuration.
 
 use super::bus::Snapshot;
-use crate::supervise::{SupervisorError, embedded::UNKNOWN_FINGERPRINT, now, process::Identity, record::Record};
+use crate::{
+    host::procfs,
+    supervise::{SupervisorError, embedded::UNKNOWN_FINGERPRINT, now, process::Identity, record::Record},
+};
 use rocketmq_agent_domain::{desired::unit::FINGERPRINT, observed::process::ProcessState};
-use std::fs;
 
 /// Returns the main process of a unit. `None` if there is none, or if it has ended since systemd was asked.
 pub(super) fn process(snapshot: &Snapshot) -> Result<Option<Identity>, SupervisorError> {
@@ -26,9 +28,7 @@ pub(super) fn outside(record: &Record, snapshot: &Snapshot) -> Result<Option<Ide
 /// Returns the fingerprint of the launch that a process was started with, from its environment. `None` if it was
 /// started by other means, or if it has not exec'd java yet.
 pub(super) fn fingerprint(pid: u32) -> Option<String> {
-    let environment = fs::read(format!("/proc/{pid}/environ")).unwrap_or_default();
-    let text = String::from_utf8_lossy(&environment);
-    text.split('\0').find_map(|variable| variable.strip_prefix(FINGERPRINT)?.strip_prefix('=')).map(str::to_owned)
+    procfs::environment(pid).into_iter().find(|(name, _)| name == FINGERPRINT).map(|(_, value)| value)
 }
 
 /// Returns the state as the rest of the agent sees it.
