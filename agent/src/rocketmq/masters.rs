@@ -5,7 +5,12 @@ use super::{
     remoting::{Broker, Client, ClusterInfo, NameServer, RemotingError, SubscriptionGroup, TopicConfig},
     users::Users,
 };
-use rocketmq_agent_domain::{health::topics::is_of_users, placement::MASTER_ID, rocketmq::topics::Tables};
+use rocketmq_agent_domain::{
+    desired::ExpectedBroker,
+    health::topics::is_of_users,
+    placement::MASTER_ID,
+    rocketmq::{tables::missing, topics::Tables},
+};
 use std::{
     collections::{BTreeMap, BTreeSet},
     net::SocketAddr,
@@ -66,10 +71,18 @@ impl Metadata {
 
     /// Returns the part that is missing on a broker.
     #[must_use]
-    pub fn missing_in(mut self, has: &Self) -> Self {
-        self.topics.retain(|name, _| !has.topics.contains_key(name));
-        self.groups.retain(|name, _| !has.groups.contains_key(name));
-        self
+    pub fn missing_in(&self, has: &Self) -> Self {
+        Self { topics: missing(&self.topics, &has.topics), groups: missing(&self.groups, &has.groups) }
+    }
+
+    /// Returns the part that a member of a group lacks now, without RocketMQ's own topics.
+    ///
+    /// # Errors
+    /// It does not answer.
+    pub async fn missing_on(&self, member: &Broker, of: &ExpectedBroker) -> Result<Self, RemotingError> {
+        let mut missing = self.missing_in(&Self::of(member).await?);
+        missing.topics.retain(|name, _| is_of_users(name, &of.cluster, [of.group.as_str()].into_iter()));
+        Ok(missing)
     }
 
     pub fn is_empty(&self) -> bool {
@@ -85,7 +98,7 @@ impl Metadata {
         if self.is_empty() {
             return Ok(());
         }
-        let missing = self.clone().missing_in(&Self::of(broker).await?);
+        let missing = self.missing_in(&Self::of(broker).await?);
         for group in missing.groups.values() {
             broker.create_subscription_group(group).await?;
         }

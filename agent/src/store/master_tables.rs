@@ -21,6 +21,7 @@ use crate::{
 use rocketmq_agent_domain::{
     admission::offsets::{Offsets, promoted},
     desired::{Desired, Instance, launch::Launch},
+    rocketmq::tables::{Difference, differences},
     vocabulary::Role,
 };
 use serde_json::Value;
@@ -199,9 +200,9 @@ fn merge(table: &Table, path: &Path, of_master: Option<Value>, queues: &Path) ->
         ("delayOffset.json", ..) => {}
         (_, Some(own), Some(other)) => {
             let queues = |entry: &Value| entry["readQueueNums"].as_u64();
-            let missing: Vec<_> =
-                other.iter().filter(|(name, entry)| own.get(*name).map(queues) < Some(queues(entry))).collect();
-            own.extend(missing.into_iter().map(|(name, entry)| (name.clone(), entry.clone())));
+            let due = differences(other, &*own).filter(|it| it.target.map(queues) < it.source.map(queues));
+            let due = Vec::from_iter(due.filter_map(Difference::update).map(|(name, it)| (name.clone(), it.clone())));
+            own.extend(due);
         }
         _ => {}
     }

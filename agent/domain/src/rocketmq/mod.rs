@@ -9,6 +9,7 @@ pub mod online;
 pub mod properties;
 pub mod releases;
 pub mod store;
+pub mod tables;
 pub mod timers;
 pub mod tls;
 pub mod topics;

@@ -16,7 +16,6 @@ use crate::{
 use anyhow::Context;
 use rocketmq_agent_domain::{
     desired::{Desired, ExpectedBroker},
-    health::topics::is_of_users,
     placement::MASTER_ID,
     vocabulary::{InstanceName, Role},
 };
@@ -119,10 +118,8 @@ impl FormerTable {
             return Ok(());
         };
         let master = Broker::new(client, master.address.to_string(), TIMEOUT);
-        let (missing, mut hidden) = (self.had.clone().missing_in(&Metadata::of(&master).await?), Metadata::default());
-        for (name, topic) in
-            missing.topics.into_iter().filter(|(name, _)| is_of_users(name, &expected.cluster, [group].into_iter()))
-        {
+        let mut hidden = Metadata::default();
+        for (name, topic) in self.had.missing_on(&master, expected).await?.topics {
             for queue in 0..topic.write_queue_nums {
                 if master.max_offset(&name, queue).await? > 0 {
                     hidden.topics.insert(name, topic);

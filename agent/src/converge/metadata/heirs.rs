@@ -14,7 +14,6 @@ use crate::{
 };
 use rocketmq_agent_domain::{
     desired::{Desired, ExpectedBroker, Instance},
-    health::topics::is_of_users,
     rocketmq::acl::Generation,
     vocabulary::Role,
 };
@@ -86,9 +85,7 @@ impl Snapshot {
         if !users.is_empty() {
             self.users.impose(users, own).await?;
         }
-        let (group, mut missing) =
-            (expected.group.as_str(), self.metadata.clone().missing_in(&Metadata::of(own).await?));
-        missing.topics.retain(|name, _| is_of_users(name, &expected.cluster, [group].into_iter()));
+        let (group, missing) = (expected.group.as_str(), self.metadata.missing_on(own, expected).await?);
         missing.create_on(own).await?;
         if !missing.is_empty() || !users.is_empty() {
             let (topics, groups) = (missing.topics.len(), missing.groups.len());

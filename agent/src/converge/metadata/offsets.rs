@@ -11,6 +11,7 @@ use crate::{
 use rocketmq_agent_domain::{
     admission::{offsets::Offsets, rewind::queues},
     desired::Instance,
+    rocketmq::tables::{Difference, differences},
     vocabulary::{Role, Version},
 };
 use std::time::{Duration, Instant};
@@ -51,15 +52,20 @@ async fn copy(master: &Broker, slave: &Broker, before: Option<Offsets>) -> Resul
     if before.as_ref() == Some(&wanted) {
         return Ok(before);
     }
-    for (topic, group, queue, offset) in lacking(slave, &wanted).await? {
-        is_taken(slave.set_offset(group, topic, queue, offset).await)?;
+    for ((topic, group, queue), offset) in lacking(slave, &wanted).await? {
+        is_taken(slave.set_offset(&group, &topic, queue, offset).await)?;
     }
     let is_complete = lacking(slave, &wanted).await?.is_empty();
     Ok(is_complete.then_some(wanted))
 }
 
-async fn lacking<'w>(slave: &Broker, wanted: &'w Offsets) -> Result<Vec<(&'w str, &'w str, u32, i64)>, RemotingError> {
+/// Topic, group and queueId, and the offset there.
+type Entry = ((String, String, u32), i64);
+
+async fn lacking(slave: &Broker, wanted: &Offsets) -> Result<Vec<Entry>, RemotingError> {
     let has = slave.consumer_offsets().await?;
-    let own = |topic, group, queue| has.get(&format!("{topic}@{group}"))?.get(&queue).copied();
-    Ok(queues(wanted).filter(|&(topic, group, queue, offset)| own(topic, group, queue) != Some(offset)).collect())
+    let [wanted, has] =
+        [wanted, &has].map(|it| queues(it).map(|(topic, group, queue, at)| ((topic, group, queue), at)));
+    let due = differences(wanted, has).filter_map(Difference::update);
+    Ok(due.map(|((topic, group, queue), at)| ((topic.into(), group.into(), queue), at)).collect())
 }

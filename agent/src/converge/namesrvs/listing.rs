@@ -11,7 +11,9 @@ use crate::{
     tasks::{Next, Task},
 };
 use futures_util::future::join_all;
-use rocketmq_agent_domain::{desired::conf::address_list, health::listing::Listing, placement::MASTER_ID};
+use rocketmq_agent_domain::{
+    desired::conf::address_list, health::listing::Listing, placement::MASTER_ID, rocketmq::tables::missing,
+};
 use std::{
     collections::{BTreeMap, BTreeSet},
     net::SocketAddr,
@@ -99,8 +101,7 @@ async fn look(client: &Client, goal: &Goal, listing: &mut Listing) {
 
 async fn copy(client: &Client, topics: &BTreeMap<String, String>, to: &NamesrvState) -> Result<(), RemotingError> {
     let namesrv = NameServer::new(client, to.address.to_string(), TIMEOUT);
-    let lacks = |topic: &String| to.order_topics.as_ref().is_none_or(|has| !has.contains_key(topic));
-    for (topic, queues) in topics.iter().filter(|(topic, _)| lacks(topic)) {
+    for (topic, queues) in &missing(topics, &to.order_topics.clone().unwrap_or_default()) {
         namesrv.set_order_topic(topic, queues).await?;
         info!("NameServer {}: created the ordered topic {topic:?}, as on the other NameServers", to.address);
     }
