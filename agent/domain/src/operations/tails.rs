@@ -5,6 +5,7 @@ use crate::{
     admission::finding::OWN_TIMELINE,
     health::cluster::ClusterReport,
     language::Text,
+    messages::Finding,
     placement::{BrokerSeat, Placement},
     resend::finding::RESENDING,
     vocabulary::{BrokerName, Cause, HostName},
@@ -21,7 +22,7 @@ pub fn on<'p>(
 
 /// Returns whether the broker in a seat is such a slave, or still sends its former branch again.
 pub fn has(BrokerSeat { group, host, .. }: &BrokerSeat, placement: &Placement, report: &ClusterReport) -> bool {
-    if report.instance(group.as_str(), host).is_some_and(|it| it.warnings.iter().any(|cause| RESENDING.is(cause))) {
+    if has_warning(RESENDING, group, host, report) {
         return true;
     }
     let Some(master) = placement.master(group).filter(|master| *master != host) else { return false };
@@ -30,14 +31,15 @@ pub fn has(BrokerSeat { group, host, .. }: &BrokerSeat, placement: &Placement, r
     let is_open = |it: &Cause| OWN_TIMELINE.is(it) && it.values.get("host").is_some_and(|it| it == host.as_str());
     promotion.is_some_and(|it| slave.and_then(|slave| slave.timeline) < Some(it.number))
         || master.is_some_and(|it| it.warnings.iter().any(is_open))
-        || has_open_branch(group, host, report)
+        // A former master keeps the branch that its heir never had.
+        || has_warning(OWN_TIMELINE, group, host, report)
 }
 
-/// A former master keeps the branch that its heir never had. The last report of a silent host counts too.
-fn has_open_branch(group: &BrokerName, host: &HostName, report: &ClusterReport) -> bool {
+/// The last report of a silent host counts too.
+fn has_warning(finding: Finding, group: &BrokerName, host: &HostName, report: &ClusterReport) -> bool {
     let reports = report.hosts.iter().filter(|view| view.host == *host).filter_map(|view| view.report.as_ref());
     let mut members = reports.flat_map(|it| &it.instances).filter(|it| it.instance.as_str() == group.as_str());
-    members.any(|it| it.warnings.iter().any(|cause| OWN_TIMELINE.is(cause)))
+    members.any(|it| it.warnings.iter().any(|cause| finding.is(cause)))
 }
 
 /// Tells a person what it costs to take such a slave out of its group.
