@@ -173,6 +173,11 @@ impl From<BTreeMap<String, String>> for RuntimeInfo {
 }
 
 impl RuntimeInfo {
+    /// Returns by how many whole seconds the timer lags behind the broker's clock. It is negative if the timer is ahead.
+    pub fn timer_behind(&self) -> Option<i64> {
+        self.raw.get("timerReadBehind")?.parse().ok()
+    }
+
     /// Returns major, minor and patch of [`RuntimeInfo::version`], if it has the usual format.
     pub fn release(&self) -> Option<(u32, u32, u32)> {
         let mut numbers = self.version.strip_prefix('V')?.split('_');

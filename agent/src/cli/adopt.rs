@@ -16,7 +16,7 @@ use rocketmq_agent_domain::{
     operations::{
         adoption::{Survey, options},
         import::differences,
-        preview,
+        preview::{self, refuse_silence},
         step::Edit,
         upgrade::unready,
     },
@@ -89,7 +89,8 @@ pub(super) async fn give_back(how: Planned, settings: Settings) -> anyhow::Resul
 impl Committed {
     /// Asks all hosts, and prints what they say. Fails if one has an obstacle.
     pub(super) async fn survey(&self, wish: Wish) -> anyhow::Result<Vec<(HostName, Survey)>> {
-        self.all_answer().and_then(|()| all_speak(&self.hosts, Protocol::ADOPTIONS))?;
+        refuse_silence(self.silent.first())?;
+        all_speak(&self.hosts, Protocol::ADOPTIONS)?;
         let (request, mut all) = (Custody { wish, author: author(), message: String::new() }, Vec::new());
         for host in self.hosts.iter().map(|it| &it.host) {
             let survey = self.client.custody(host, &request).await?;

@@ -60,7 +60,7 @@ impl AwaitDrain {
         // The unit also stops with the agent, and that must touch no broker.
         if systemd::is_stopping().await? {
             let end = Client::new(self.socket).shutdown().await?;
-            say(text!("the host shuts down: {}", "主机正在关机：{}", end.in_words()))?;
+            say(end.in_words())?;
         }
         Ok(exit_code::code(exit_code::OK))
     }

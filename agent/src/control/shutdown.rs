@@ -30,7 +30,7 @@ pub(super) async fn shutdown(State(doors): State<Doors>) -> Json<End> {
             if end != End::NoSubstitute && elections.await == Ok(true) {
                 end = End::HandedOver;
             }
-            doors.events.note(None, text!("the host shuts down: {}", "主机正在关机：{}", end.in_words()));
+            doors.events.note(None, end.in_words());
             return Json(end);
         }
         tokio::time::sleep(PAUSE).await;

@@ -26,7 +26,7 @@ use std::{
     net::SocketAddr,
     time::{Duration, Instant},
 };
-use tracing::warn;
+use tracing::{info, warn};
 
 const TIMEOUT: Duration = Duration::from_secs(3);
 /// The pause after each attempt to leave a bad disk.
@@ -66,7 +66,7 @@ impl<'e> Election<'e> {
     ///
     /// # Errors
     /// No controller leads or it refuses, or a member does not answer.
-    pub async fn hold(&self, client: &Client, controllers: &[SocketAddr]) -> anyhow::Result<Choice> {
+    async fn hold(&self, client: &Client, controllers: &[SocketAddr]) -> anyhow::Result<Choice> {
         let (choice, controller) = self.choose(client, controllers).await?;
         if let Choice::Heir(next) = &choice {
             controller.elect(self.cluster, self.group, next.broker_id).await?;
@@ -74,7 +74,19 @@ impl<'e> Election<'e> {
         Ok(choice)
     }
 
-    /// Returns whom [`Self::hold`] would have elected, and the leading controller. It changes nothing.
+    /// Does the same for a planned change of master, and logs the outcome unless it is a refusal.
+    pub async fn hand_over(&self, client: &Client, controllers: &[SocketAddr]) -> Choice {
+        let (name, choice) = (self.group, self.hold(client, controllers).await);
+        match &choice {
+            Ok(Choice::Heir(next)) => info!(instance = %name, "{name}: {} is to be its master", next.broker_address),
+            Ok(Choice::Nobody) => warn!(instance = %name, "{name}: no other member is in sync to be its master"),
+            Ok(Choice::Refusal(_)) => {}
+            Err(error) => warn!(instance = %name, "{name}: no other master is elected: {error:#}"),
+        }
+        choice.unwrap_or(Choice::Nobody)
+    }
+
+    /// Returns whom [`Self::hand_over`] would have elected, and the leading controller. It changes nothing.
     ///
     /// # Errors
     /// No controller leads, or a member does not answer.
@@ -137,14 +149,11 @@ pub async fn before_shutdown(desired: &Desired, report: &ClusterReport) -> bool 
     let elections = masters.filter_map(|(_, it)| Election::of(desired, desired.instance(&it.instance)?));
     let results = Vec::from_iter(elections.map(|mut election| async move {
         election.heirs.retain(|it| !report.of_host(&it.host).is_some_and(HostReport::shuts_down));
-        let name = election.group;
-        match election.hold(client, &desired.controllers).await {
-            Ok(Choice::Heir(_)) => return true,
-            Ok(Choice::Nobody) => warn!(instance = %name, "{name}: no other member is in sync to be its master"),
-            Ok(Choice::Refusal(cause)) => warn!(instance = %name, "{name}: {}", cause.what),
-            Err(error) => warn!(instance = %name, "{name}: no other master is elected: {error:#}"),
+        let choice = election.hand_over(client, &desired.controllers).await;
+        if let Choice::Refusal(cause) = &choice {
+            warn!(instance = %election.group, "{}: {}", election.group, cause.what);
         }
-        false
+        matches!(choice, Choice::Heir(_))
     }));
     !results.is_empty() && !join_all(results).await.contains(&false)
 }

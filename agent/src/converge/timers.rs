@@ -163,8 +163,9 @@ async fn search(
 /// Returns a time that the timer has reached, and how many messages it has not indexed.
 async fn position(broker: &Broker) -> anyhow::Result<(Timestamp, i64)> {
     let (asked_at, info) = (clock::now(), broker.runtime_info().await?);
-    let number = |key: &str| info.raw.get(key).and_then(|it| it.parse::<i64>().ok()).context("it reports no timer");
+    let unindexed = info.raw.get("timerOffsetBehind").and_then(|it| it.parse().ok());
+    let (behind, unindexed) = info.timer_behind().zip(unindexed).context("it reports no timer")?;
     // The broker rounds the seconds down.
-    let behind = number("timerReadBehind")?.saturating_add(1).saturating_mul(1000);
-    Ok((Timestamp(asked_at.0.saturating_add_signed(behind.saturating_neg())), number("timerOffsetBehind")?))
+    let behind = behind.saturating_add(1).saturating_mul(1000);
+    Ok((Timestamp(asked_at.0.saturating_add_signed(behind.saturating_neg())), unindexed))
 }

@@ -18,10 +18,8 @@ pub(super) async fn answer(question: &Question, document: &Document, topology: &
     match question {
         Question::Backlog(group) => unread::backlog_on(group, topology, placement).await.ok().flatten(),
         Question::Unread(group) => {
-            let found = match unread::unread_on(group, topology, placement).await {
-                Ok(found) if found.is_empty() => unread::never_read(group, topology, placement).await,
-                found => found,
-            };
+            let found = unread::count(group, topology, placement).await;
+            let found = found.map(|(unread, never_read)| if unread.is_empty() { never_read } else { unread });
             found.map_or_else(|error| Some(unread::uncounted(group, &error)), |found| unread::in_words(group, &found))
         }
         Question::Missing(next) => Succession { next, topology, placement }.missing().await.unwrap_or_else(unknown),

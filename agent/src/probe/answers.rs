@@ -58,7 +58,7 @@ pub(super) fn own(answer: Result<RuntimeInfo, RemotingError>) -> (Fact<Runtime>,
 /// past, and catches up within seconds (seen with 5.3.3).
 fn timer_behind(info: &RuntimeInfo, now: Timestamp) -> Option<Duration> {
     let has_caught_up = Timestamp(unsigned(info.boot_timestamp_ms)?) + Duration::from_secs(60) <= now;
-    info.raw.get("timerReadBehind")?.parse().ok().filter(|_| has_caught_up).map(Duration::from_secs)
+    unsigned(info.timer_behind()).filter(|_| has_caught_up).map(Duration::from_secs)
 }
 
 /// Parses a level's next offset and its end, such as `scheduleMessageOffset_2` = `7,20`.

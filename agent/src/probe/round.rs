@@ -35,7 +35,12 @@ use rocketmq_agent_domain::{
         forecast::{DiskTrend, is_relieved},
         lag::LagClock,
     },
-    rocketmq::{flush, online::PERMISSION, timers},
+    rocketmq::{
+        flush,
+        online::PERMISSION,
+        store::{RETENTION, retention},
+        timers,
+    },
     vocabulary::{Fact, HostName, InstanceName, Role},
 };
 use std::{
@@ -46,7 +51,6 @@ use std::{
 /// The configuration is read back at least this often, because anybody can change it online.
 const CONFIG_EVERY: Duration = Duration::from_secs(30);
 
-const RETENTION: &str = "fileReservedTime";
 /// Keys that the agent reads although the cluster file need not set them.
 const WATCHED: [&str; 12] = [
     RETENTION,
@@ -179,9 +183,9 @@ impl Prober {
         }) = &mut facts.runtime
         {
             *filling = disk_used.and_then(|used| self.disks.entry(name.clone()).or_default().see(now, used));
-            let hours = facts.config.known().and_then(|it| it.get(RETENTION)?.parse::<u32>().ok());
-            if let (Some(used), Some(oldest), Some(hours)) = (*disk_used, *earliest_message, hours) {
-                filling.take_if(|_| is_relieved(used, clock::now().since(oldest), hours * Duration::from_secs(3600)));
+            let kept = facts.config.known().and_then(retention);
+            if let (Some(used), Some(oldest), Some(kept)) = (*disk_used, *earliest_message, kept) {
+                filling.take_if(|_| is_relieved(used, clock::now().since(oldest), kept));
             }
             let (of_levels, of_dispatch) = self.delays.entry(name.clone()).or_default();
             of_levels.see(now, pid, delay_queues);

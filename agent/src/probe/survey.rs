@@ -17,6 +17,7 @@ use rocketmq_agent_domain::{
         consumers::{Backlog, DEAD_LETTERS, Progress, Reading, Stillness, unread},
         readers::{Reader, Readers},
     },
+    rocketmq::store::retention,
     topology::{Declared, Thresholds},
     vocabulary::Timestamp,
 };
@@ -121,8 +122,7 @@ impl Survey {
         if groups.is_empty() {
             return Ok(Vec::new());
         }
-        let hours = broker.config().await?.get("fileReservedTime").and_then(|hours| hours.parse::<u32>().ok());
-        let retention = hours.map(|hours| Duration::from_secs(u64::from(hours) * 3600));
+        let retention = retention(&broker.config().await?);
         let (source, mut all) = (Source { broker, offsets, topics: broker.topics().await?, retention }, Vec::new());
         self.extents.retain(|topic, _| source.topics.contains_key(topic));
         for (group, topics) in &groups {

@@ -111,15 +111,13 @@ impl<S: Supervisor> Reconciler<S> {
             else {
                 continue;
             };
-            if let (Role::Master, Some(pid), Some(end)) = (instance.role, instance.pid, instance.max_offset) {
+            if let (Role::Master, Some(_), Some(end)) = (instance.role, instance.pid, instance.max_offset) {
                 let reached = self.admission.reached(name).unwrap_or_default();
                 if instance.state != State::Stopping && has_shrunk(launch.role, end, reached) {
                     self.restart(observed, name, Reason::StoreShrank).await;
                     continue;
                 }
-                self.admission
-                    .note_end(name, pid, end)
-                    .unwrap_or_else(|error| warn!(instance = %name, "{name}: {error:#}"));
+                self.note_end(instance);
             }
             let Some(cause) = instance.reasons.iter().find(|cause| SLAVE_AHEAD.is(cause)) else { continue };
             let grounds = self.admission.permit(name).map(|permit| permit.grounds);
@@ -135,13 +133,12 @@ impl<S: Supervisor> Reconciler<S> {
 
     /// Goes on noting how far the masters' logs reach, so that no unit starts on an older one while the hands are off.
     pub(super) fn note_ends(&self, report: &HostReport) {
-        for it in report.instances.iter().filter(|it| it.role == Role::Master && !it.foreign) {
-            let name = &it.instance;
-            if let Some(Err(error)) =
-                it.pid.zip(it.max_offset).map(|(pid, end)| self.admission.note_end(name, pid, end))
-            {
-                warn!(instance = %name, "{name}: {error:#}");
-            }
+        report.instances.iter().filter(|it| it.role == Role::Master && !it.foreign).for_each(|it| self.note_end(it));
+    }
+
+    fn note_end(&self, InstanceReport { instance: name, pid, max_offset, .. }: &InstanceReport) {
+        if let Some(Err(error)) = pid.zip(*max_offset).map(|(pid, end)| self.admission.note_end(name, pid, end)) {
+            warn!(instance = %name, "{name}: {error:#}");
         }
     }
 

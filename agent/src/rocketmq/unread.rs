@@ -58,12 +58,25 @@ pub async fn unread_on(
     topology: &Topology,
     placement: &Placement,
 ) -> anyhow::Result<BTreeMap<String, u64>> {
+    Ok(count(group, topology, placement).await?.0)
+}
+
+/// Returns the same, and by topic the messages of topics that no consumer group has ever read there.
+pub async fn count(
+    group: &BrokerName,
+    topology: &Topology,
+    placement: &Placement,
+) -> anyhow::Result<(BTreeMap<String, u64>, BTreeMap<String, u64>)> {
     let broker = master(group, topology, placement).await?;
-    let mut unread = backlog::of(&broker).await?;
-    for Backlog { group, messages, .. } in backlogs_on(&broker, group).await? {
-        group.into_iter().for_each(|group| *unread.entry(group).or_default() += messages);
+    let (mut unread, mut never_read) = (backlog::of(&broker).await?, BTreeMap::new());
+    for it in backlogs_on(&broker, group).await? {
+        if let Some(readers) = it.group {
+            *unread.entry(readers).or_default() += it.messages;
+        } else if is_of_users(&it.topic, topology.name.as_str(), [group.as_str()].into_iter()) {
+            never_read.insert(it.topic, it.messages);
+        }
     }
-    Ok(unread)
+    Ok((unread, never_read))
 }
 
 async fn backlogs_on(broker: &Broker, group: &BrokerName) -> Result<Vec<Backlog>, RemotingError> {
@@ -83,15 +96,4 @@ pub async fn master(group: &BrokerName, topology: &Topology, placement: &Placeme
         }
     }
     bail!(text!("no NameServer that answers knows its master", "回答的 NameServer 都不知道它的主节点"))
-}
-
-/// Returns the messages of topics that no consumer group has ever read there, by topic.
-pub async fn never_read(
-    group: &BrokerName,
-    topology: &Topology,
-    placement: &Placement,
-) -> anyhow::Result<BTreeMap<String, u64>> {
-    let mut all = backlogs_on(&master(group, topology, placement).await?, group).await?;
-    all.retain(|it| it.group.is_none() && is_of_users(&it.topic, topology.name.as_str(), [group.as_str()].into_iter()));
-    Ok(all.into_iter().map(|it| (it.topic, it.messages)).collect())
 }

@@ -17,7 +17,6 @@ use std::{
     net::SocketAddr,
     time::{Duration, Instant},
 };
-use tracing::{info, warn};
 
 /// The age at which a refused handover is judged again.
 const REFUSAL: Duration = Duration::from_secs(15);
@@ -56,11 +55,10 @@ impl Task {
 
     /// Has another in-sync member elected as master. The next step checks whether that worked.
     pub(super) async fn hand_over(&mut self, goal: &Goal, name: &InstanceName, master: SocketAddr) {
-        match self.election(goal, name, master).hold(&self.client, &goal.desired.controllers).await {
-            Ok(Choice::Heir(next)) => info!(instance = %name, "{name}: {} is to be its master", next.broker_address),
-            Ok(Choice::Nobody) => warn!(instance = %name, "{name}: no other member is in sync to be its master"),
-            Ok(Choice::Refusal(cause)) => drop(self.refusals.insert(name.clone(), (cause, Instant::now()))),
-            Err(error) => warn!(instance = %name, "{name}: no other master is elected: {error:#}"),
+        if let Choice::Refusal(cause) =
+            self.election(goal, name, master).hand_over(&self.client, &goal.desired.controllers).await
+        {
+            self.refusals.insert(name.clone(), (cause, Instant::now()));
         }
     }
 

@@ -5,7 +5,7 @@
 //! 4.5-5.5.0). See `docs/decisions/0088-queues.md`.
 
 use super::{finding, offsets::Offsets};
-use crate::vocabulary::Cause;
+use crate::{health::routes::named, vocabulary::Cause};
 use serde::{Deserialize, Serialize};
 use std::{
     collections::{BTreeMap, BTreeSet},
@@ -16,8 +16,6 @@ use std::{
 pub const ENTRY: usize = 20;
 /// The entry that stands for each message before a queue's first one (`ConsumeQueue.fillPreBlank`).
 pub const FILLER: [u8; ENTRY] = [0, 0, 0, 0, 0, 0, 0, 0, 0x7f, 0xff, 0xff, 0xff, 0, 0, 0, 0, 0, 0, 0, 0];
-/// The most topics that a finding names.
-const NAMED: usize = 5;
 
 /// Returns whether a broker with these keys has its queues in files of such entries, which mean the same on every member.
 pub fn are_plain(config: &BTreeMap<String, String>) -> bool {
@@ -181,10 +179,9 @@ pub fn is_deleted(message: &Range<u64>, origin: &Entry) -> bool {
 /// Returns the warnings of a member of this group.
 pub fn warnings(all: &[Difference], group: &str) -> Vec<Cause> {
     let warning = |(finding, is_in_doubt): (crate::messages::Finding, bool)| {
-        let topics = all.iter().filter(|it| (it.kind == Kind::InDoubt) == is_in_doubt).map(|it| it.topic.as_str());
-        let topics = Vec::from_iter(topics.collect::<BTreeSet<_>>());
-        let (named, more) = topics.split_at(topics.len().min(NAMED));
-        let (named, more) = (named.join(", "), Some(more.len()).filter(|more| *more > 0));
+        let topics = all.iter().filter(|it| (it.kind == Kind::InDoubt) == is_in_doubt).map(|it| it.topic.clone());
+        let topics = BTreeSet::from_iter(topics);
+        let (named, more) = named(&topics);
         // Where the newest of these queues began in the log. It tells a topic that was made once more from a failed repair.
         let origin =
             all.iter().filter(|it| it.master.offsets.start == 0).filter_map(|it| Some(it.master.places?.0)).max();

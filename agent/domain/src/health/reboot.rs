@@ -50,7 +50,7 @@ pub enum End {
 
 impl End {
     pub fn in_words(self) -> Text {
-        match self {
+        let end = match self {
             Self::Drained => text!("its clients have left [drained]", "客户端已经离开 [drained]"),
             Self::HandedOver => {
                 text!("its groups have other masters [handed-over]", "它的组已有其他主节点 [handed-over]")
@@ -63,7 +63,8 @@ impl End {
             }
             Self::HandsOff => text!("the agent's hands are off [hands-off]", "agent 已放手 [hands-off]"),
             Self::TimeLimit => text!("the drain has reached its limit [time-limit]", "排空已达到时限 [time-limit]"),
-        }
+        };
+        text!("the host shuts down: {end}", "主机正在关机：{end}")
     }
 }
 

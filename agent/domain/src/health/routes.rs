@@ -8,6 +8,12 @@ use std::collections::{BTreeMap, BTreeSet};
 /// The most topics that a finding names.
 const NAMED: usize = 5;
 
+/// Returns the first topics for a finding, and the number of the others if there are any.
+pub(crate) fn named(topics: &BTreeSet<String>) -> (String, Option<usize>) {
+    let first = Vec::from_iter(topics.iter().take(NAMED).map(String::as_str)).join(", ");
+    (first, topics.len().checked_sub(NAMED).filter(|more| *more > 0))
+}
+
 /// A topic's queues in one group, as a route or a broker's table has them.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize)]
 pub struct Queues {
@@ -90,11 +96,10 @@ impl Trouble {
 
 /// Returns a finding about these topics of a broker group; `None` without any.
 pub fn about(finding: Finding, group: &str, topics: &BTreeSet<String>) -> Option<Cause> {
-    let (first, more) = (topics.first()?, topics.len().saturating_sub(NAMED));
-    let named = Vec::from_iter(topics.iter().take(NAMED).map(String::as_str)).join(", ");
+    let (first, (named, more)) = (topics.first()?, named(topics));
     Some(finding.with_known(&[
         ("topics", Some(&named)),
-        ("more", (more > 0).then_some(&more as _)),
+        ("more", more.as_ref().map(|it| it as _)),
         ("broker", Some(&group)),
         ("argument", is_argument(first).then_some(first as _)),
     ]))

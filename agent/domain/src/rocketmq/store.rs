@@ -1,6 +1,15 @@
 //! All that a broker keeps in its store (4.5.2-5.5.1), and what becomes of it when a member is copied or succeeds its
 //! master. `docs/internals/store.md` is made of this table.
 
+use std::{collections::BTreeMap, time::Duration};
+
+/// The key with the hours for which a broker keeps a file of its log.
+pub const RETENTION: &str = "fileReservedTime";
+
+pub fn retention(config: &BTreeMap<String, String>) -> Option<Duration> {
+    Some(config.get(RETENTION)?.parse::<u32>().ok()? * Duration::from_secs(3600))
+}
+
 /// One kind of state.
 #[derive(Debug, PartialEq, Eq)]
 pub struct Part {

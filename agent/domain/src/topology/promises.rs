@@ -4,13 +4,15 @@ use super::Mode;
 use crate::{
     cluster_file::{ClusterFile, JvmFile, problem::Problems},
     language::Text,
-    rocketmq::POP_DIRECT_MEMORY,
-    rocketmq::timers::{FIRST_TO_RETRY, delay_levels},
+    rocketmq::{
+        POP_DIRECT_MEMORY,
+        store::RETENTION,
+        timers::{FIRST_TO_RETRY, delay_levels},
+    },
     vocabulary::Version,
 };
 
 const ID: &str = "ends-promise";
-const RETENTION: &str = "fileReservedTime";
 const HOUR: u64 = 3600;
 
 pub(super) fn judge(file: &ClusterFile, mode: Mode, version: Version, problems: &mut Problems<'_>) {

@@ -142,14 +142,6 @@ impl Committed {
         all.difference(&self.silent).count() * 2 > all.len()
     }
 
-    /// Refuses a change while a host is silent.
-    pub fn all_answer(&self) -> anyhow::Result<()> {
-        if let Some(silent) = self.silent.first() {
-            bail!(text!("nothing was changed: {silent} does not answer", "没有做任何更改：{silent} 没有回答"));
-        }
-        Ok(())
-    }
-
     /// Refuses an operation while an agent would not do its part.
     pub async fn has_hands_on(&self, needs_all_instances: bool) -> anyhow::Result<()> {
         let Ok(report) = self.report().await else { return Ok(()) };

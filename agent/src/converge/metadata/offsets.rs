@@ -52,10 +52,11 @@ async fn copy(master: &Broker, slave: &Broker, before: Option<Offsets>) -> Resul
     if before.as_ref() == Some(&wanted) {
         return Ok(before);
     }
-    for ((topic, group, queue), offset) in lacking(slave, &wanted).await? {
-        is_taken(slave.set_offset(&group, &topic, queue, offset).await)?;
+    let due = lacking(slave, &wanted).await?;
+    for ((topic, group, queue), offset) in &due {
+        is_taken(slave.set_offset(group, topic, *queue, *offset).await)?;
     }
-    let is_complete = lacking(slave, &wanted).await?.is_empty();
+    let is_complete = due.is_empty() || lacking(slave, &wanted).await?.is_empty();
     Ok(is_complete.then_some(wanted))
 }
 

@@ -221,10 +221,7 @@ impl Draft<'_> {
     }
 
     fn all_answer(&self) -> Result<(), Text> {
-        let Some(silent) = self.facts.topology.hosts.iter().map(|it| &it.name).find(|host| !self.answers(host)) else {
-            return Ok(());
-        };
-        Err(text!("nothing was changed: {silent} does not answer", "没有做任何更改：{silent} 没有回答"))
+        refuse_silence(self.facts.topology.hosts.iter().map(|it| &it.name).find(|host| !self.answers(host)))
     }
 
     fn after(&self, operation: &Operation) -> Result<Placement, Halt> {
@@ -235,4 +232,12 @@ impl Draft<'_> {
         may_begin(&aim, self.facts.document, self.facts.agents)?;
         Ok(Plan::Intent(aim))
     }
+}
+
+/// # Errors
+/// A host that a change needs is `silent`.
+pub fn refuse_silence(silent: Option<&HostName>) -> Result<(), Text> {
+    silent.map_or(Ok(()), |silent| {
+        Err(text!("nothing was changed: {silent} does not answer", "没有做任何更改：{silent} 没有回答"))
+    })
 }
