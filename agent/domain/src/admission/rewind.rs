@@ -100,6 +100,11 @@ impl Reset {
         table.get(&self.entry())?.get(&self.queue).copied()
     }
 
+    /// Writes its offset into a table.
+    pub(crate) fn enter(&self, table: &mut Offsets) {
+        table.entry(self.entry()).or_default().insert(self.queue, self.offset);
+    }
+
     /// Returns the key of its entry in a table of offsets.
     pub fn entry(&self) -> String {
         format!("{}@{}", self.topic, self.group)
@@ -201,10 +206,11 @@ impl Rewind {
         let mut resets = self.resets(present, forks);
         resets.retain(|it| it.offset_in(present) > Some(it.offset));
         let mut held = HeldRewind { at: self.at, offsets: Offsets::new(), messages: 0 };
-        for reset in
-            resets.extract_if(.., |it| it.offset_in(present) != it.offset_in(&self.ceilings)).filter(|it| it.was_beyond)
-        {
-            held.offsets.entry(reset.entry()).or_default().insert(reset.queue, reset.offset);
+        // 4.x can only move all queues that a group reads of a topic.
+        let has_moved = |it: &&Reset| it.offset_in(present) != it.offset_in(&self.ceilings);
+        let moved = BTreeSet::from_iter(resets.iter().filter(has_moved).map(Reset::entry));
+        for reset in resets.extract_if(.., |it| moved.contains(&it.entry())).filter(|it| it.was_beyond) {
+            reset.enter(&mut held.offsets);
         }
         held.messages = held.resets(present).iter().map(|(_, replay)| replay).sum();
         (resets, Some(held).filter(|it| it.messages > 0))

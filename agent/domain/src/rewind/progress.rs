@@ -79,7 +79,7 @@ impl Pass<'_> {
     fn apply(&mut self, progress: &mut Progress, order: &Rewind, method: Method, is_over: bool) -> Flow<()> {
         let mut present = ask!(self, Request::Offsets, Offsets)?;
         if !order.is_applied && self.is_late(order)? {
-            return self.hold(progress, order, &present);
+            return self.hold(progress, order, method, &present);
         }
         let due = progress.due(order, &present);
         self.find_forks(progress, order.fork, &due)?;
@@ -87,9 +87,7 @@ impl Pass<'_> {
         progress.first.get_or_insert_with(|| present.clone());
         self.reset(progress, &resets, method, order.at)?;
         for table in [&mut next.ceilings, &mut present] {
-            for reset in &resets {
-                table.entry(reset.entry()).or_default().insert(reset.queue, reset.offset);
-            }
+            resets.iter().for_each(|it| it.enter(table));
         }
         next.forget_moved(&present);
         if order.is_applied && is_over {
@@ -98,11 +96,7 @@ impl Pass<'_> {
         if !order.is_applied {
             progress.precautions.extend(resets.into_iter().filter(|it| method == Method::AtNextPull && !it.was_beyond));
         }
-        self.advance(order, Some(next))?;
-        if !order.is_applied {
-            (progress.was_applied, progress.since) = (true, self.facts.now);
-        }
-        Ok(())
+        self.note_applied(progress, order, next)
     }
 
     fn is_late(&mut self, order: &Rewind) -> Flow<bool> {
@@ -120,8 +114,8 @@ impl Pass<'_> {
         self.advance(order, None)
     }
 
-    /// Ends an order that would replay too much, and leaves the rest of it to a person.
-    fn hold(&mut self, progress: &mut Progress, order: &Rewind, present: &Offsets) -> Flow<()> {
+    /// Applies a late order to the consumers that have not moved. It would replay too much for the others, so a person decides.
+    fn hold(&mut self, progress: &mut Progress, order: &Rewind, method: Method, present: &Offsets) -> Flow<()> {
         // The log behind the fork may take long to read, and a fence comes too late anyway.
         if order.is_fence() {
             return self.advance(order, Some(Rewind { is_unfenced: true, ..order.clone() }));
@@ -131,9 +125,19 @@ impl Pass<'_> {
         if let Some(held) = held {
             self.perform(Request::Hold(held))?;
         }
-        // These consumers have not run since.
-        self.reset(progress, &resets, Method::AtNextStart, order.at)?;
-        self.advance(order, None)
+        // Such a consumer may be stuck and not stopped. It then holds its own offsets.
+        self.reset(progress, &resets, method, order.at)?;
+        let mut next = Rewind { is_applied: true, ..Rewind::to(order.fork, order.at) };
+        resets.iter().for_each(|it| it.enter(&mut next.ceilings));
+        self.note_applied(progress, order, next)
+    }
+
+    fn note_applied(&mut self, progress: &mut Progress, order: &Rewind, next: Rewind) -> Flow<()> {
+        self.advance(order, Some(next))?;
+        if !order.is_applied {
+            (progress.was_applied, progress.since) = (true, self.facts.now);
+        }
+        Ok(())
     }
 
     fn reset(&mut self, progress: &mut Progress, resets: &[Reset], method: Method, at: Timestamp) -> Flow<()> {

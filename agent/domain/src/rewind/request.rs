@@ -18,8 +18,6 @@ pub enum Method {
     AtNextPull,
     /// The broker stores the offset, and tells the consumers that are connected (4.x).
     Notification,
-    /// The broker only stores it. A consumer reads it when it starts.
-    AtNextStart,
 }
 
 impl Method {
