@@ -8,6 +8,7 @@ use crate::{
     host::clock,
     rocketmq::remoting::Broker,
     store::{commit_log::LocalLog, rewind},
+    sync::RemoteLog,
     tasks::Next,
 };
 use futures_util::{StreamExt, stream};
@@ -18,12 +19,14 @@ use rocketmq_agent_domain::{
     },
     desired::Instance,
     rewind::{Answer, Facts, Memory, Request, step},
+    rocketmq::commit_log::Extent,
     vocabulary::{Fact, Role},
 };
 use std::{
     collections::BTreeSet,
     time::{Duration, Instant},
 };
+use tokio::time::timeout;
 use tracing::{error, info, warn};
 
 const TIMEOUT: Duration = Duration::from_secs(5);
@@ -86,7 +89,7 @@ impl Member<'_> {
         let done = |()| Answer::Done;
         Ok(match request {
             Request::Epochs => Answer::Epochs(broker.epochs().await?),
-            Request::Leader => Answer::Leader(leader(self.jvm, self.goal, self.instance).await),
+            Request::Leader => Answer::Leader(leader(self.jvm, self.goal, self.instance).await?),
             Request::ReadEpoch => Answer::Epoch(rewind::epoch(home).read()?),
             Request::WriteEpoch(epoch) => rewind::epoch(home).write(&epoch).map(done)?,
             Request::ReadOrder => Answer::Order(rewind::read(home)?),
@@ -154,17 +157,22 @@ impl Member<'_> {
     }
 }
 
-async fn leader(jvm: &Jvm, goal: &Goal, instance: &Instance) -> Leader {
-    let Some(expected) = &instance.broker else { return Leader::Unknown };
+async fn leader(jvm: &Jvm, goal: &Goal, instance: &Instance) -> anyhow::Result<(Leader, Option<Extent>)> {
+    let Some(expected) = &instance.broker else { return Ok((Leader::Unknown, None)) };
     let master = lease::state(jvm, goal, expected).await.ok().and_then(|it| it.master);
     if master == Some(expected.client_address.to_string()) {
-        return Leader::Own;
+        return Ok((Leader::Own, None));
     }
     let Some(other) = expected.others().into_iter().find(|it| master == Some(it.client_address.to_string())) else {
-        return Leader::Unknown;
+        return Ok((Leader::Unknown, None));
     };
     // Only that host counts: the report of the former master names it as one for some seconds more.
     let hosts = jvm.inputs.peers.others().await;
     let mut all = hosts.get(&other.host).and_then(Fact::known).into_iter().flat_map(|host| &host.instances);
-    if all.any(|it| it.instance == jvm.name && it.role == Role::Master) { Leader::Other } else { Leader::Unknown }
+    if !all.any(|it| it.instance == jvm.name && it.role == Role::Master) {
+        return Ok((Leader::Unknown, None));
+    }
+    let Some(book) = jvm.inputs.book.clone().filter(|it| it.has_trust()) else { return Ok((Leader::Other, None)) };
+    let log = RemoteLog::new(other.host.clone(), book, expected.group.clone());
+    Ok((Leader::Other, Some(timeout(super::TIMEOUT, log.extent()).await??)))
 }

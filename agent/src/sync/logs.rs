@@ -39,7 +39,7 @@ use crate::{
 use axum::http::StatusCode;
 use bytes::Bytes;
 use rocketmq_agent_domain::{
-    admission::rewind::Rewind,
+    admission::{elected::Epoch, rewind::Rewind},
     desired::{Desired, ExpectedBroker, Instance, launch::StoreIdentity},
     language::Text,
     placement::timeline::FIRST,
@@ -144,6 +144,9 @@ impl Logs {
         let (min, end, file_size, is_open) = read.await.map_err(|error| failed(chain(&error)))?;
         let forks = branches::of(&member.launch).map_err(|error| failed(chain(&error)))?.forks(from);
         let (role, serving) = (member.launch.role, serving.is_some());
+        // The epoch is written after its order, so it is read first.
+        let epoch = || rewind::epoch(&member.launch.directory).read().ok().flatten().unwrap_or(Epoch::OPEN);
+        let noted_epoch = (role == Role::Member).then(|| epoch().start_offset);
         Ok(Extent {
             role,
             min,
@@ -159,6 +162,7 @@ impl Logs {
             rewind: rewind::read(&member.launch.directory)
                 .map_err(|error| failed(chain(&error)))?
                 .and_then(|order| order.debt()),
+            noted_epoch,
             is_open,
         })
     }

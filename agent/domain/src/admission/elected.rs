@@ -79,7 +79,7 @@ pub fn fork_since(known: Epoch, epochs: &[Epoch]) -> Option<u64> {
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Leader {
     Own,
-    /// Another member, whose agent has seen it lead, and so has moved its consumers back.
+    /// Another member, whose agent has seen it lead.
     Other,
     Unknown,
 }

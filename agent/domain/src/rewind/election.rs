@@ -2,9 +2,12 @@
 //! that no other member got. A note has the last epoch that needs no order, so an agent that was away catches up.
 
 use super::{Flow, Halt, Pass, Request, attempt};
-use crate::admission::{
-    elected::{Epoch, fork_since},
-    rewind::Rewind,
+use crate::{
+    admission::{
+        elected::{Epoch, fork_since},
+        rewind::Rewind,
+    },
+    rocketmq::commit_log::Extent,
 };
 use std::time::Duration;
 
@@ -29,10 +32,12 @@ impl Pass<'_> {
             return Ok(());
         }
         if let Some(fork) = noted.and_then(|noted| fork_since(noted, epochs)) {
-            match ask!(self, Request::Leader, Leader)?.owes_rewind(has_master_id) {
+            let (leader, extent) = ask!(self, Request::Leader, Leader)?;
+            match leader.owes_rewind(has_master_id) {
                 Some(true) => self.order(fork.max(log.start))?,
-                Some(false) => {}
-                None => return Ok(()),
+                Some(false) if extent.is_none_or(|it| has_rewound(&it, last)) => {}
+                // If this member is elected next, it goes back to this fork too.
+                _ => return Ok(()),
             }
         }
         self.perform(Request::WriteEpoch(next))?;
@@ -58,4 +63,10 @@ impl Pass<'_> {
         let order = Rewind::of_new_master(fork, first.map_or(now, |first| first.min(now)));
         self.perform(Request::AddOrder(Rewind { is_unfenced: true, ..order })).map(drop)
     }
+}
+
+/// Returns whether the master of an epoch has moved its consumers back. Its restart can move the epoch's start forward.
+fn has_rewound(master: &Extent, epoch: &Epoch) -> bool {
+    master.rewind.is_none()
+        && master.noted_epoch.is_none_or(|start| (epoch.start_offset..Epoch::OPEN.start_offset).contains(&start))
 }

@@ -6,6 +6,7 @@ use crate::{
         offsets::Offsets,
         rewind::{HeldRewind, QueueForks, Reset, Rewind},
     },
+    rocketmq::commit_log::Extent,
     runtime::Config,
     vocabulary::Timestamp,
 };
@@ -69,7 +70,8 @@ pub enum Answer {
     Done,
     Failure,
     Epochs((Vec<Epoch>, bool)),
-    Leader(Leader),
+    /// With the extent of another member's log, if the hosts have a channel for that.
+    Leader((Leader, Option<Extent>)),
     Epoch(Option<Epoch>),
     Order(Option<Rewind>),
     Time(Option<Timestamp>),

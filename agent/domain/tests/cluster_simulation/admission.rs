@@ -69,6 +69,7 @@ impl World {
             promoted_at: unit.store.promoted_at,
             clock: Some(self.clock(at)),
             rewind: unit.store.rewind.as_ref().and_then(Rewind::debt),
+            noted_epoch: None,
             is_open: unit.store.is_unclean,
         })
     }

@@ -50,6 +50,9 @@ pub struct Extent {
     /// Of a master: the fork and the time of a rewind that its broker has not taken. Its successor inherits that.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub rewind: Option<(u64, Timestamp)>,
+    /// Of a member with controllers: where the last epoch begins that has its rewind ordered. Older agents do not tell it.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub noted_epoch: Option<u64>,
     /// Its store is not closed.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub is_open: bool,
@@ -76,6 +79,7 @@ impl Default for Extent {
             promoted_at: None,
             clock: None,
             rewind: None,
+            noted_epoch: None,
             is_open: false,
         }
     }
