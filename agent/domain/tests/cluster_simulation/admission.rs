@@ -10,6 +10,7 @@ use rocketmq_agent_domain::{
     admission::{
         Grounds, Pending,
         branch::{self, Tail},
+        elected::Epoch,
         rewind::Rewind,
         start::{Consumers, Facts, Grant, Memory, Question, Repair, Request, RewindOrder, Step, step},
     },
@@ -69,7 +70,7 @@ impl World {
             promoted_at: unit.store.promoted_at,
             clock: Some(self.clock(at)),
             rewind: unit.store.rewind.as_ref().and_then(Rewind::debt),
-            noted_epoch: None,
+            noted_epoch: Some(unit.store.noted_epoch.unwrap_or(Epoch::OPEN).start_offset),
             is_open: unit.store.is_unclean,
         })
     }

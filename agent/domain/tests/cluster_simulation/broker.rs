@@ -4,7 +4,7 @@
 use crate::{
     admission::Search,
     elections::Quorum,
-    store::{FILE, Store},
+    store::{FILE, QUEUES, Store},
     world::{TICK, World, index},
 };
 use rocketmq_agent_domain::{
@@ -48,6 +48,8 @@ pub struct Process {
     /// Whom a member waits for.
     pub quorum: Quorum,
     pub puts: u32,
+    /// Where the consumer's next pull from each queue goes on.
+    pub pending_resets: [Option<usize>; QUEUES],
     /// How many sends in a row it has acknowledged alone, while its agent could see that it is cut off.
     pub cut_off_puts: u32,
 }
@@ -199,6 +201,7 @@ impl World {
             waits_for: if is_member { 1 } else { 2 },
             quorum: Quorum::default(),
             puts: 0,
+            pending_resets: Default::default(),
             cut_off_puts: 0,
         });
         self.note(at, format_args!("{} starts as {} of {}", launch.instance, launch.role, instance.version));
@@ -232,6 +235,7 @@ impl World {
             own.log.extend(master.log.iter().skip(own.log.len()).take(BATCH));
         }
         own.offsets = master.offsets;
+        own.epochs = master.epochs.iter().copied().filter(|it| it.start_offset <= own.end()).collect();
     }
 
     /// Returns the host of a slave that the master on this host counts.

@@ -52,6 +52,8 @@ pub struct Cursor {
     last: [Option<usize>; QUEUES],
     /// The process whose log was checked for skipped messages, and how far.
     checked: (u32, usize),
+    /// The consumer has ended, and will begin at a master's stored offsets.
+    is_forgotten: bool,
 }
 
 impl Cursor {
@@ -62,6 +64,16 @@ impl Cursor {
             last[queue] = Some(number);
         }
         last == self.last && slave.position(slave.start).iter().zip(self.offsets).all(|(first, next)| *first <= next)
+    }
+
+    /// Takes the offsets that a master has for its next pull.
+    fn pull(&mut self, master: &mut Unit) {
+        if std::mem::take(&mut self.is_forgotten) {
+            self.offsets = master.store.offsets;
+        }
+        for (offset, reset) in self.offsets.iter_mut().zip(&mut master.process.as_mut().unwrap().pending_resets) {
+            *offset = reset.take().unwrap_or(*offset);
+        }
     }
 
     /// Reads a log whose first `start` messages have expired. `notices`: it sees that it is beyond the end of a queue.
@@ -87,7 +99,10 @@ pub struct Clients {
     pub messages: Vec<Message>,
     producers: [Producer; 2],
     pub cursors: BTreeMap<String, Cursor>,
+    /// It stays connected and keeps its offsets, but takes no message.
     pub is_consumer_paused: bool,
+    /// Its process has ended.
+    pub is_consumer_absent: bool,
     /// Only planned operations happen, so every send must succeed.
     pub expects_no_failure: bool,
     /// For each group, the number of steps in a row in which it acknowledged a send.
@@ -201,12 +216,34 @@ impl World {
     fn source(&self, group: &str, cursor: &Cursor) -> Option<usize> {
         let members = (0..self.hosts.len()).filter_map(|at| Some((at, self.unit(at, group)?)));
         let members = members.filter(|(_, it)| it.answering().is_some() && it.store.timeline() >= cursor.timeline);
-        let members = members.filter(|(_, it)| it.is_master() || cursor.fits(&it.store));
+        let members = members.filter(|(_, it)| it.is_master() || !cursor.is_forgotten && cursor.fits(&it.store));
         // Of the members that the controllers elect, the model asks only the newest master.
         let epoch = |unit: &Unit| unit.answering().and_then(|it| it.epoch);
         let members =
             members.filter(|(_, it)| epoch(it).is_none_or(|epoch| it.is_master() && self.is_newest(group, epoch)));
         members.max_by_key(|(_, it)| (it.store.timeline(), it.is_master())).map(|(at, _)| at)
+    }
+
+    pub fn newest_master(&self, group: &str) -> Option<usize> {
+        self.source(group, &Cursor { is_forgotten: true, ..Cursor::default() })
+    }
+
+    pub fn stop_consumer(&mut self) {
+        self.trace.push("the consumer ends".to_owned());
+        self.clients.is_consumer_absent = true;
+        self.clients.cursors.values_mut().for_each(|it| it.is_forgotten = true);
+    }
+
+    /// Returns whether a note says that the consumer of the master on this host will still be moved back.
+    pub fn owes_rewind(&self, at: usize, group: &str) -> bool {
+        let Unit { store, process, .. } = &self.hosts[at].units[group];
+        let is_elected = process.as_ref().is_some_and(|it| it.epoch.is_some());
+        store.rewind.as_ref().is_some_and(|it| !it.is_applied)
+            || is_elected && store.noted_epoch != store.epochs.last().copied()
+            || self
+                .members()
+                .into_iter()
+                .any(|at| self.unit(at, group).is_some_and(|it| it.store.held_rewind.is_some()))
     }
 
     /// Returns whether an old master has served beside this one. Its return moves the consumer back.
@@ -230,30 +267,37 @@ impl World {
         let goal = self.newest().clone();
         for group in goal.document().placement().group_names().into_iter().map(|group| group.as_str()) {
             let mut cursor = self.clients.cursors.get(group).cloned().unwrap_or_default();
-            let Some(at) = self.source(group, &cursor).filter(|_| !self.clients.is_consumer_paused) else { continue };
-            let has_rival = self.has_rival(at, group);
-            let (unit, messages) = (&self.hosts[at].units[group], &mut self.clients.messages);
-            let (mut log, Process { pid, epoch, quorum, .. }) = (&unit.store.log[..], unit.answering().unwrap());
-            if epoch.is_some() && !quorum.is_fixed {
-                log = &log[..log.iter().rposition(|number| messages[*number].is_acknowledged).map_or(0, |at| at + 1)];
+            let Some(at) = self.source(group, &cursor).filter(|_| !self.clients.is_consumer_absent) else { continue };
+            let is_master = self.hosts[at].units[group].is_master();
+            if is_master {
+                cursor.pull(self.unit_mut(at, group));
             }
-            // A consumer takes up to 30 s to notice that it is beyond the end of a queue.
-            cursor.read(log, unit.store.start, messages, || self.random.u8(0..8) == 0);
-            let from = if cursor.checked.0 == *pid { cursor.checked.1 } else { 0 };
-            let is_final = unit.is_master()
-                && unit.store.rewind.is_none()
-                && !has_rival
-                && !self.elections.get(group).is_some_and(|it| epoch.is_some() && it.fork.is_some());
-            let skipped = log.iter().skip(from).find(|number| is_final && messages[**number].is_owed()).copied();
-            cursor.checked = (*pid, if is_final { log.len() } else { from });
-            cursor.timeline = unit.store.timeline();
-            if is_final {
+            if !self.clients.is_consumer_paused {
+                self.read(at, group, &mut cursor);
+            }
+            if is_master {
                 self.unit_mut(at, group).store.offsets = cursor.offsets;
             }
             self.clients.cursors.insert(group.to_owned(), cursor);
-            if let Some(number) = skipped {
-                self.violate(format!("the consumer skips message {number} of {group} on {}", self.hosts[at].name));
-            }
+        }
+    }
+
+    fn read(&mut self, at: usize, group: &str, cursor: &mut Cursor) {
+        let is_final =
+            self.hosts[at].units[group].is_master() && !self.has_rival(at, group) && !self.owes_rewind(at, group);
+        let (unit, messages) = (&self.hosts[at].units[group], &mut self.clients.messages);
+        let (mut log, Process { pid, epoch, quorum, .. }) = (&unit.store.log[..], unit.answering().unwrap());
+        if epoch.is_some() && !quorum.is_fixed {
+            log = &log[..log.iter().rposition(|number| messages[*number].is_acknowledged).map_or(0, |at| at + 1)];
+        }
+        // A consumer takes up to 30 s to notice that it is beyond the end of a queue.
+        cursor.read(log, unit.store.start, messages, || self.random.u8(0..8) == 0);
+        let from = if cursor.checked.0 == *pid { cursor.checked.1 } else { 0 };
+        let skipped = log.iter().skip(from).find(|number| is_final && messages[**number].is_owed()).copied();
+        cursor.checked = (*pid, if is_final { log.len() } else { from });
+        cursor.timeline = unit.store.timeline();
+        if let Some(number) = skipped {
+            self.violate(format!("the consumer skips message {number} of {group} on {}", self.hosts[at].name));
         }
     }
 

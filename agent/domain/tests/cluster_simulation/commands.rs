@@ -77,6 +77,7 @@ pub enum Order {
     AcceptLoss,
     Admit,
     RestartNow,
+    Rewind,
 }
 
 impl World {
@@ -313,6 +314,7 @@ impl World {
             Order::Start => unit.is_held = false,
             Order::Admit => unit.keeps_place = true,
             Order::RestartNow => unit.stop(now),
+            Order::Rewind => self.rewind_by_hand(at, name)?,
             Order::AcceptLoss => {
                 lost_by_start(instance.launch.role, unit.pending.as_ref()?)?;
                 let (end, goal) = (unit.store.end(), self.hosts[at].applied.clone());

@@ -3,7 +3,7 @@
 
 use crate::{
     probe::process_state,
-    store::{MESSAGE, table},
+    store::MESSAGE,
     world::{World, index},
 };
 use rocketmq_agent_domain::{
@@ -21,6 +21,7 @@ use rocketmq_agent_domain::{
         sync_policy,
     },
     resend::finding::RESENDING,
+    rewind,
     rocketmq::online::FENCED,
     rollout,
     runtime::{self, Action, Fencing, Memory},
@@ -36,6 +37,7 @@ pub struct Gate {
     fencing: Fencing,
     ends: EndWatch,
     acks: AckClock,
+    rewind: rewind::Memory,
 }
 
 impl World {
@@ -51,22 +53,17 @@ impl World {
         match facts.as_ref().filter(|_| is_current) {
             Some(ServiceFacts::Broker(facts)) if is_member => {
                 self.converge_master(at, instance, facts, &mut gate);
-                match role {
-                    Some(Role::Master) => {
-                        self.watch_master(at, instance);
-                        self.resend(at, instance);
-                        self.rewind(at, name);
-                    }
-                    Some(Role::Slave) => {
-                        self.unit_mut(at, name).store.rewind = None;
-                        self.resend(at, instance);
-                    }
-                    _ => {}
+                if role == Some(Role::Master) {
+                    self.watch_master(at, instance);
                 }
+                if role != Some(Role::Member) {
+                    self.resend(at, instance);
+                }
+                self.rewind(at, instance, facts, &mut gate.rewind);
             }
             Some(ServiceFacts::Broker(facts)) if role == Some(Role::Master) => {
                 self.converge_master(at, instance, facts, &mut gate);
-                self.rewind(at, name);
+                self.rewind(at, instance, facts, &mut gate.rewind);
                 self.compare_running(at, instance);
                 self.resend(at, instance);
                 self.watch_end(at, name, &mut gate);
@@ -104,6 +101,9 @@ impl World {
         let open = instance.launch.partners.iter().filter_map(|host| unit.store.branches.warning(host));
         report.warnings.extend(open.filter(|_| unit.process.is_some()));
         report.warnings.extend(unit.store.resend.first().map(|_| RESENDING.with(&[("file", &"tail"), ("sent", &0)])));
+        let held = unit.store.held_rewind.as_ref().map(|it| it.warning(name, |_| String::new()));
+        let rewinds = unit.store.rewind.as_ref().and_then(|it| it.warning()).into_iter().chain(held);
+        report.warnings.extend(rewinds.filter(|_| unit.process.is_some()));
         let is_old = |it: &crate::broker::Process| !it.is_stopping && it.fingerprint != instance.launch.fingerprint;
         report.restart_pending = unit.process.as_ref().is_some_and(is_old);
         report.rollout = host.agent.turns.get(name).cloned();
@@ -229,18 +229,6 @@ impl World {
                 self.count(&format!("{step:?}"));
             }
             _ => {}
-        }
-    }
-
-    /// Carries out the order to move the consumer back. The broker tells the consumer at once.
-    fn rewind(&mut self, at: usize, group: &str) {
-        let Some(order) = self.unit_mut(at, group).store.rewind.take() else { return };
-        let cursor = self.clients.cursors.entry(group.to_owned()).or_default();
-        let resets = order.resets(&table(cursor.offsets), &self.hosts[at].units[group].store.forks(order.fork));
-        resets.iter().for_each(|reset| cursor.offsets[reset.queue as usize] = reset.offset as usize);
-        self.unit_mut(at, group).store.offsets = cursor.offsets;
-        if resets.iter().any(|reset| reset.was_beyond) {
-            self.event(at, "consumer rewound");
         }
     }
 

@@ -9,12 +9,12 @@ use crate::{
 };
 use rocketmq_agent_domain::{
     admission::{
-        elected::Known,
-        rewind::Rewind,
+        elected::{Epoch, Known, Leader},
         start::{Failure, Group},
     },
     desired::{Elections, Instance},
     health::facts::{ControllerFacts, MemberFacts, PartnerFacts, SyncState},
+    rocketmq::commit_log::Extent,
     vocabulary::{Fact, Role},
 };
 use std::{
@@ -36,8 +36,6 @@ pub struct Election {
     /// When each member was last alive, and a slave also connected.
     seen: BTreeMap<u64, Duration>,
     epoch: u64,
-    /// Where the first master began whose election no agent has seen.
-    pub fork: Option<u64>,
 }
 
 /// Whom a member waits for as master.
@@ -127,8 +125,6 @@ impl World {
                 if let Some(master) = it.master {
                     (it.in_sync, it.epoch) = ([master].into(), it.epoch + 1);
                     it.seen.insert(master, self.now);
-                    let end = self.hosts[it.hosts[&master]].units[group].store.end();
-                    it.fork = (it.epoch > 1).then(|| it.fork.map_or(end, |fork| fork.min(end)));
                     self.event(it.hosts[&master], if it.epoch > 1 { "election" } else { "first election" });
                 }
             }
@@ -144,31 +140,51 @@ impl World {
         let shared = common(&self.hosts[at].units[group].store, &self.hosts[leads].units[group].store);
         let unit = self.unit_mut(at, group);
         let process = unit.process.as_mut().unwrap();
-        let is_cut = process.epoch.replace(it.epoch) != Some(it.epoch) && !unit.store.cut(shared).is_empty();
+        let is_new = process.epoch.replace(it.epoch) != Some(it.epoch);
+        let is_cut = is_new && !unit.store.cut(shared).is_empty();
         (process.role, process.master) = if id == master { (Role::Master, None) } else { (Role::Slave, Some(leads)) };
         process.quorum.in_sync = it.in_sync.len();
         if id != master || it.in_sync.len() < 2 {
             process.quorum.looks = 0;
         }
         process.registration = Some((if id == master { 0 } else { id }, process.address.clone()));
+        let start_offset = unit.store.end();
+        if is_new && id == master {
+            // `EpochFileCache.appendEntry` and `truncateSuffixByOffset`.
+            unit.store.epochs.retain(|own| own.start_offset <= start_offset && u64::from(own.epoch) < it.epoch);
+            if unit.store.epochs.last().is_none_or(|last| last.start_offset < start_offset) {
+                unit.store.epochs.push(Epoch { epoch: it.epoch as u32, start_offset });
+            }
+        }
         if is_cut {
             self.event(at, "RocketMQ cuts a log");
             self.check_copies();
         }
     }
 
-    /// Lets the agent of an elected master order its consumers back, as `agent/src/converge/epochs.rs` does.
+    /// Returns whom the controllers name, as the agent on this host finds out.
+    pub fn named_master(&self, at: usize, group: &str) -> (Leader, Option<Extent>) {
+        let election = self.elections.get(group).filter(|_| self.leader(at).is_some());
+        let leads = |host: usize| {
+            let mut all = self.hosts[host].report.iter().flat_map(|it| &it.instances);
+            self.hears(at, host) && all.any(|it| it.instance.as_str() == group && it.role == Role::Master)
+        };
+        match election.and_then(|it| Some(it.hosts[&it.master?])) {
+            Some(host) if host == at => (Leader::Own, None),
+            Some(host) if leads(host) => (Leader::Other, self.extent(host, group)),
+            _ => (Leader::Unknown, None),
+        }
+    }
+
+    /// Counts the looks in which the agent of an elected master could fix its quorum.
     pub fn watch_master(&mut self, at: usize, instance: &Instance) {
-        let (group, clock, has_leader) = (instance.launch.instance.as_str(), self.clock(at), self.leader(at).is_some());
+        let (group, has_leader) = (instance.launch.instance.as_str(), self.leader(at).is_some());
         let unit = self.hosts[at].units.get_mut(group).unwrap();
         let (process, expected) = (unit.process.as_mut().unwrap(), instance.broker.as_ref().unwrap());
         let is_due = expected.needs_quorum() && expected.others().iter().all(|it| !it.is_drained);
-        let election = self.elections.get_mut(group).filter(|it| Some(it.epoch) == process.epoch);
+        let election = self.elections.get(group).filter(|it| Some(it.epoch) == process.epoch);
         let could_fix = has_leader && election.is_some();
         process.quorum.looks = if is_due { process.quorum.looks + u32::from(could_fix) } else { 0 };
-        if let Some(fork) = election.and_then(|it| it.fork.take()) {
-            unit.store.order(Rewind::of_new_master(fork, clock));
-        }
     }
 
     pub fn controller_facts(&self, at: usize, own: SocketAddr) -> ControllerFacts {

@@ -55,6 +55,7 @@ fn remedy(point: &Point) -> Option<(Option<HostName>, Command)> {
             ("--accept-loss", order(Order::AcceptLoss)?)
         }
         "waits-for-majority" => ("--admit", order(Order::Admit)?),
+        "rewind-held" => ("rocketmq-agent rewind", order(Order::Rewind)?),
         "only-master" => ("--now", order(Order::RestartNow)?),
         _ => return None,
     };
@@ -114,6 +115,7 @@ impl World {
             let store = |host| self.unit(index(host), group.as_str()).map(|unit| &unit.store);
             let stores: Option<Vec<_>> = placement.members(group).map(|seat| store(&seat.host)).collect();
             self.clients.streaks.contains_key(group.as_str())
+                && self.newest_master(group.as_str()).is_some_and(|at| !self.owes_rewind(at, group.as_str()))
                 && stores.is_some_and(|all| {
                     all.iter()
                         .all(|it| common(it, all[0]) == it.log.len().max(all[0].log.len()) && it.resend.is_empty())
@@ -132,6 +134,7 @@ impl World {
     /// Ends all faults. Clocks stay where they have stepped to. Hosts that have left the cluster are switched off.
     fn repair(&mut self) {
         (self.broken_release, self.clients.is_consumer_paused) = (None, false);
+        (self.rewind_faults.percent, self.rewind_faults.busy_host, self.clients.is_consumer_absent) = (0, None, false);
         let members = self.members();
         for at in 0..self.hosts.len() {
             let host = &mut self.hosts[at];
@@ -155,7 +158,7 @@ impl World {
             Command::Undrain(_) => !removes_host && self.hosts[at].undrained.is_none(),
             Command::Recommission(_) | Command::Convert(_) => self.document().intents().next().is_none(),
             Command::Order(Order::Start, _) => is_free || self.document().upgrade().is_some(),
-            Command::Confirm | Command::Order(Order::RestartNow, _) => true,
+            Command::Confirm | Command::Order(Order::RestartNow | Order::Rewind, _) => true,
             _ => false,
         }
     }

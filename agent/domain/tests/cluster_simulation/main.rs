@@ -17,6 +17,8 @@ mod probe;
 mod register;
 mod requests;
 mod retention;
+mod rewind;
+mod rewind_faults;
 mod rollbacks;
 mod schedule;
 mod second_faults;
@@ -169,6 +171,20 @@ fn store_faults_make_no_empty_master_and_leave_no_dead_end() {
         "store replaced at any moment",
     ];
     check((schedule::cluster, store_faults::play), 4, &expected);
+}
+
+#[test]
+fn rewind_faults_let_no_consumer_skip() {
+    let expected = [
+        "request of a rewind fails",
+        "late agent",
+        "rewind after an election",
+        "rewind overdue",
+        "rewind held",
+        "$ Rewind instance",
+        "reset of an absent consumer released",
+    ];
+    check((rewind_faults::cluster, rewind_faults::play), 2, &expected);
 }
 
 #[test]

@@ -9,7 +9,6 @@ use rocketmq_agent_domain::{
     admission::{
         SetAside,
         branch::LostBranch,
-        elected::Epoch,
         rewind::Rewind,
         seat::{Heard, Seat, seat},
         start::{Answer, BrokerView, Facts, Failure, Note, Notes, Peer, Question, Removal, Repair, Request},
@@ -156,7 +155,7 @@ impl World {
                 Answer::Branch(self.lost_branch(own, self.by_agent(seeker)?, &range, time))
             }
             Question::Group => Answer::Group(self.group(seeker)?),
-            Question::Epochs(_) => Answer::Epochs(self.by_broker(seeker).map(|_| vec![Epoch::default()])?),
+            Question::Epochs(_) => Answer::Epochs(self.by_broker(seeker)?.epochs.clone()),
             other => panic!("the model has no answer to {other:?}"),
         })
     }
@@ -207,9 +206,10 @@ impl World {
                 let before = master.log[..own.start.max(master.start).min(common(own, master))].to_vec();
                 self.unit_mut(at, name).store.log[..before.len()].copy_from_slice(&before);
             }
+            Repair::Epochs(epochs) => self.unit_mut(at, name).store.epochs = epochs,
             Repair::Depose => self.depose(name),
             Repair::ForgetGroup(ids) => self.forget(name, &ids)?,
-            // The model has no half messages, delayed messages or epochs.
+            // The model has no half messages or delayed messages.
             _ => {}
         }
         Ok(Answer::Done)

@@ -3,8 +3,9 @@
 use rocketmq_agent_domain::{
     admission::{
         branch::Branches,
+        elected::Epoch,
         offsets::Offsets,
-        rewind::{QueueForks, Rewind},
+        rewind::{HeldRewind, QueueForks, Rewind},
         unread::Spans,
     },
     health::permission::FenceNote,
@@ -73,6 +74,10 @@ pub struct Store {
     /// The note that the agent fences it.
     pub taken: Option<FenceNote>,
     pub rewind: Option<Rewind>,
+    pub held_rewind: Option<HeldRewind>,
+    /// Where each elected master began, and the agent's note of the last one that needs no rewind.
+    pub epochs: Vec<Epoch>,
+    pub noted_epoch: Option<Epoch>,
     /// The consumer's offsets, as it last committed them to this master or was set by it.
     pub offsets: Position,
     /// Why the other member is known to have more.

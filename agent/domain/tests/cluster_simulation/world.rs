@@ -6,6 +6,7 @@ use crate::{
     clients::Clients,
     elections::Election,
     register::{Goal, Proposal},
+    rewind::RewindFaults,
 };
 use rocketmq_agent_domain::{
     desired::Desired,
@@ -118,6 +119,7 @@ pub struct World {
     pub retention: Option<Duration>,
     /// After so many more looks of a start at its log, that log loses so many messages.
     pub ambush: Option<(usize, usize)>,
+    pub rewind_faults: RewindFaults,
     pub last_pid: u32,
     pub tally: Tally,
     pub trace: Vec<String>,
@@ -145,6 +147,7 @@ impl World {
             has_slow_slaves: false,
             retention: None,
             ambush: None,
+            rewind_faults: RewindFaults::none(0),
             last_pid: 0,
             tally: Tally::new(),
             trace: Vec::new(),
