@@ -21,7 +21,7 @@ SOURCE = Path("agent/domain/src")
 SIMULATION = "--test cluster_simulation"
 UNIT_TESTS = "--lib --config profile.simulation.package.rocketmq-agent-domain.opt-level=0"
 BATCH = 120
-STORIES = ["second_faults", "store_faults", "takeovers", "operations_and_faults"]
+STORIES = ["second_faults", "store_faults", "takeovers", "rewind_faults", "operations_and_faults"]
 SWITCH = """
 fn is_mutant(name: &str) -> bool {
     static NAME: std::sync::OnceLock<String> = std::sync::OnceLock::new();
@@ -71,7 +71,7 @@ def faults(command, **variables):
 
 def is_found(program, name, seeds):
     runs = list(product(range(1, seeds, BATCH), STORIES))
-    for first, story in [*runs[:3], (1, "rare_sequences"), *runs[3:]]:
+    for first, story in [*runs[:4], (1, "rare_sequences"), *runs[4:]]:
         command = [program, story]
         for seed, rule in faults(command, MUTANT=name, FIRST_SEED=str(first), SEEDS=str(BATCH)):
             if subprocess.run(command, env={"SEED": seed}, capture_output=True).returncode == 0:
