@@ -33,6 +33,13 @@ pub fn of_power() -> Vec<Suite<Lab>> {
             alone::a_master_that_acknowledges_alone_loses_nothing_with_its_power,
             one_master::what_an_old_master_acknowledged_in_a_partition_is_delivered_again,
         ),
+        suite!(
+            "panics",
+            readme(),
+            tasks::a_panic_in_each_task_leaves_fencing_alive,
+            tasks::an_unreadable_rewind_fences_its_master_until_a_person_dismisses_it,
+            tasks::the_support_archive_has_a_success_of_every_task,
+        ),
         suite!("ahead", readme().with_timers(), alone::a_consumer_that_read_what_only_the_master_had_misses_nothing),
         suite!(
             "ahead-4.9.4",

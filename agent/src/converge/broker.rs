@@ -3,7 +3,7 @@
 
 mod keys;
 #[cfg(test)]
-mod tests;
+pub(super) mod tests;
 mod writer;
 
 use self::writer::Writer;

@@ -141,3 +141,22 @@ pub(super) async fn state(jvm: &Jvm, goal: &Goal, expected: &ExpectedBroker) -> 
     }
     if answers * 2 <= all.len() { Err(Standing::CutOff) } else { state.ok_or(Standing::Replaceable) }
 }
+
+#[cfg(test)]
+mod tests {
+    use super::{super::broker::tests::scripted_master, *};
+
+    #[tokio::test]
+    async fn a_lease_whose_passes_fail_runs_out_and_its_fence_stays() {
+        let ((jvm, instance, _host), mut task) = (scripted_master().await, LeaseWatch::new(watch::Sender::default()));
+        let reasons = || Vec::from_iter(jvm.inputs.restarts.urgent.take().into_iter().map(|it| it.reason));
+        task.judge(&jvm, &instance, Standing::Followed, false).await;
+        task.tell(News { state: None, is_unheard: true });
+        task.fall_back(&jvm, &instance).await;
+        assert_eq!(reasons(), []);
+        task.began -= Duration::from_secs(4);
+        task.fall_back(&jvm, &instance).await;
+        assert_eq!(reasons(), [Reason::LeaseEnded]);
+        assert!(task.signals.borrow().controllers.is_unheard);
+    }
+}

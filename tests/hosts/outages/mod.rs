@@ -10,5 +10,6 @@ pub mod losses_elected;
 pub mod power;
 pub mod silence;
 pub mod soak;
+pub mod tasks;
 pub mod timers;
 pub mod wake_up;

@@ -66,6 +66,12 @@ fn task(goal: &Goal, turns: &watch::Sender<Turns>, pid: u32) -> (Jvm, Fencer) {
     (jvm, task)
 }
 
+/// Returns a master that waits for no fixed quorum, and the host that keeps it alive.
+pub(in crate::converge) async fn scripted_master() -> (Jvm, Instance, impl Sized) {
+    let host = Host::new().await;
+    (host.jvm.clone(), host.master().clone(), host)
+}
+
 impl Host {
     async fn new() -> Self {
         let home = tempfile::tempdir().unwrap();
