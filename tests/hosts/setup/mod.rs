@@ -2,6 +2,7 @@
 
 pub mod adoption;
 pub mod bring_up;
+pub mod clones;
 pub mod disks;
 pub mod doctor;
 pub mod given_up;
