@@ -11,7 +11,7 @@ use super::{
 use crate::{
     config::{inventory::Inventory, settings::Settings},
     control::{Client, Custody, Wish},
-    converge::fences,
+    converge::fencing::fences,
     host::hands,
 };
 use rocketmq_agent_domain::{

@@ -3,10 +3,9 @@
 use super::{changes, exit_code, language::safe};
 use crate::{
     config::settings::Settings,
-    converge::fences::{HostFences, Running},
+    converge::fencing::fences::{HostFences, Running},
     daemon::goal,
-    host::accounts,
-    host::untrusted::paths,
+    host::{accounts, untrusted::paths},
     reconcile::{Installer, observe, with_adopted},
     rocketmq::{acl, declared::Compared, masters, remoting::Broker},
     rollout::recorded_holds,

@@ -3,7 +3,7 @@
 use super::{audited::Audited, exit_code, language::say, operation::Planned};
 use crate::{
     config::{inventory::Inventory, settings::Settings},
-    converge::resets,
+    converge::consumers::resets,
     host::clock,
     rocketmq::unread,
     store::rewind,

@@ -4,7 +4,7 @@ use super::{
     Doors,
     audit::{Line, Who},
 };
-use crate::{converge::fences, handover::survey, host::hands, rocketmq::acl::migration};
+use crate::{converge::fencing::fences, handover::survey, host::hands, rocketmq::acl::migration};
 use axum::{body::Body, response::Response};
 use futures_util::stream;
 use rocketmq_agent_domain::{

@@ -31,7 +31,7 @@ use tracing::{info, warn};
 const TIMEOUT: Duration = Duration::from_secs(3);
 /// The pause after each attempt to leave a bad disk.
 const AGAIN: Duration = Duration::from_secs(20);
-/// The shortest and the longest pause between two judgements of the heirs.
+/// The shortest and the longest pause between two judgements of the candidates.
 const PAUSES: [Duration; 2] = [Duration::from_secs(20), Duration::from_secs(60)];
 /// Between these, the pause is so many times as long as the judgement took.
 const SPARING: u32 = 50;
@@ -43,14 +43,14 @@ pub struct Election<'e> {
     /// The present master, on this host.
     pub master: SocketAddr,
     /// The members that may succeed it: all others, or the one that a person wants.
-    pub heirs: Vec<&'e Partner>,
+    pub candidates: Vec<&'e Partner>,
 }
 
 pub enum Choice {
-    Heir(Replica),
+    Candidate(Replica),
     /// No suitable member is in sync.
     Nobody,
-    /// Every heir lacks messages that a consumer group still needs.
+    /// Every candidate lacks messages that a consumer group still needs.
     Refusal(Cause),
 }
 
@@ -58,17 +58,17 @@ impl<'e> Election<'e> {
     /// Returns the election among all other members; `None` without controllers.
     fn of(desired: &'e Desired, instance: &'e Instance) -> Option<Self> {
         let expected = instance.broker.as_ref().filter(|it| it.has_controllers())?;
-        let (group, heirs) = (expected.group.as_str(), expected.others());
-        Some(Self { cluster: &desired.cluster, group, master: instance.address, heirs })
+        let (group, candidates) = (expected.group.as_str(), expected.others());
+        Some(Self { cluster: &desired.cluster, group, master: instance.address, candidates })
     }
 
-    /// Has an heir elected. It judges each one now, because retention goes on while the master drains.
+    /// Has a candidate elected. It judges each one now, because retention goes on while the master drains.
     ///
     /// # Errors
     /// No controller leads or it refuses, or a member does not answer.
     async fn hold(&self, client: &Client, controllers: &[SocketAddr]) -> anyhow::Result<Choice> {
         let (choice, controller) = self.choose(client, controllers).await?;
-        if let Choice::Heir(next) = &choice {
+        if let Choice::Candidate(next) = &choice {
             controller.elect(self.cluster, self.group, next.broker_id).await?;
         }
         Ok(choice)
@@ -78,7 +78,9 @@ impl<'e> Election<'e> {
     pub async fn hand_over(&self, client: &Client, controllers: &[SocketAddr]) -> Choice {
         let (name, choice) = (self.group, self.hold(client, controllers).await);
         match &choice {
-            Ok(Choice::Heir(next)) => info!(instance = %name, "{name}: {} is to be its master", next.broker_address),
+            Ok(Choice::Candidate(next)) => {
+                info!(instance = %name, "{name}: {} is to be its master", next.broker_address)
+            }
             Ok(Choice::Nobody) => warn!(instance = %name, "{name}: no other member is in sync to be its master"),
             Ok(Choice::Refusal(_)) => {}
             Err(error) => warn!(instance = %name, "{name}: no other master is elected: {error:#}"),
@@ -95,14 +97,17 @@ impl<'e> Election<'e> {
         let state = controller.sync_states(&[self.group]).await?.remove(self.group).unwrap_or_default();
         let (broker, mut lacks) = (|at: SocketAddr| Broker::new(client, at.to_string(), TIMEOUT), None);
         for next in state.in_sync_replicas.into_iter().filter(|it| it.alive) {
-            let Some(heir) = self.heirs.iter().find(|it| it.client_address.to_string() == next.broker_address) else {
+            let Some(candidate) =
+                self.candidates.iter().find(|it| it.client_address.to_string() == next.broker_address)
+            else {
                 continue;
             };
-            match heir::missing(&broker(self.master), &broker(heir.address), self.cluster, self.group).await? {
+            match heir::missing(&broker(self.master), &broker(candidate.address), self.cluster, self.group).await? {
                 Some(found) => {
-                    lacks = Some(HEIR_UNFIT.with(&[("host", &heir.host), ("found", &found), ("group", &self.group)]))
+                    lacks =
+                        Some(HEIR_UNFIT.with(&[("host", &candidate.host), ("found", &found), ("group", &self.group)]))
                 }
-                None => return Ok((Choice::Heir(next), controller)),
+                None => return Ok((Choice::Candidate(next), controller)),
             }
         }
         Ok((lacks.map_or(Choice::Nobody, Choice::Refusal), controller))
@@ -122,7 +127,7 @@ impl ProcessTask for DiskFailover {
         let election = Election::of(desired, instance).filter(|_| jvm.is_reported(disk::must_hand_over));
         let Some(mut election) = election else { return Ok(Next::Event) };
         let hosts = jvm.inputs.peers.others().await;
-        election.heirs.retain(|other| {
+        election.candidates.retain(|other| {
             let mut all = hosts.get(&other.host).and_then(|it| it.known()).into_iter().flat_map(|it| &it.instances);
             !other.is_drained && all.any(|it| it.instance == *name && disk::can_take_over(it))
         });
@@ -132,7 +137,7 @@ impl ProcessTask for DiskFailover {
         match choice? {
             Choice::Nobody => {}
             Choice::Refusal(cause) => warn!(instance = %name, "{name}: its disk takes no messages, and {}", cause.what),
-            Choice::Heir(next) => {
+            Choice::Candidate(next) => {
                 warn!(instance = %name, "{name}: its disk takes no messages, so {} is the master now", next.broker_address);
             }
         }
@@ -148,17 +153,17 @@ pub async fn before_shutdown(desired: &Desired, report: &ClusterReport) -> bool 
     let masters = report.instances().filter(|(host, it)| **host == desired.host && it.role == Role::Master);
     let elections = masters.filter_map(|(_, it)| Election::of(desired, desired.instance(&it.instance)?));
     let results = Vec::from_iter(elections.map(|mut election| async move {
-        election.heirs.retain(|it| !report.of_host(&it.host).is_some_and(HostReport::shuts_down));
+        election.candidates.retain(|it| !report.of_host(&it.host).is_some_and(HostReport::shuts_down));
         let choice = election.hand_over(client, &desired.controllers).await;
         if let Choice::Refusal(cause) = &choice {
             warn!(instance = %election.group, "{}: {}", election.group, cause.what);
         }
-        matches!(choice, Choice::Heir(_))
+        matches!(choice, Choice::Candidate(_))
     }));
     !results.is_empty() && !join_all(results).await.contains(&false)
 }
 
-/// Warns while this master has no fit heir. The controllers would elect one all the same.
+/// Warns while this master has no fit candidate. The controllers would elect one all the same.
 pub(super) struct CandidateWatch;
 
 impl ProcessTask for CandidateWatch {

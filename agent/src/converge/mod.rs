@@ -2,28 +2,22 @@
 //! the facts of the probe. Each process has its own tasks, which end with it. None waits for another, so a silent host
 //! cannot delay a fence.
 
-mod acks;
-pub mod agreement;
-mod broker;
-mod census;
+pub mod consumers;
 pub mod election;
-pub mod fences;
-mod lease;
+pub mod fencing;
 pub mod metadata;
 mod namesrvs;
-mod numbering;
 mod process;
-mod queues;
-mod registration;
-mod resend;
-mod reserve;
-pub mod resets;
-mod retention;
-mod rewind;
-mod timers;
-mod wake_up;
+mod redelivery;
+pub mod storage;
 
-use self::process::{Jvm, ProcessTask};
+use self::{
+    consumers::{numbering, offsets, rewind},
+    fencing::{acks, broker, fences, lease, registration},
+    process::{Jvm, ProcessTask},
+    redelivery::{resend, timers},
+    storage::{census, queues, reserve, retention},
+};
 use crate::{
     host::accounts::Account,
     peers::Peers,
@@ -121,7 +115,7 @@ fn tasks_of(jvm: &Jvm, report: &InstanceReport, fenced: &watch::Sender<fences::R
         jvm.spawn(tasks, table::LEASE, lease::LeaseWatch::new(signals));
         jvm.spawn(tasks, table::REWIND, rewind::Rewinder::default());
         jvm.spawn(tasks, table::NUMBERING, numbering::NumberingCheck);
-        jvm.spawn(tasks, table::OFFSETS, metadata::offsets::OffsetCopy::default());
+        jvm.spawn(tasks, table::OFFSETS, offsets::OffsetCopy::default());
         jvm.spawn(tasks, table::TIMERS, timers::TimerRecovery::default());
         jvm.spawn(tasks, table::CENSUS, census::QueueCensus::default());
         jvm.spawn(tasks, table::QUEUES, queues::QueueCheck::default());
@@ -129,7 +123,7 @@ fn tasks_of(jvm: &Jvm, report: &InstanceReport, fenced: &watch::Sender<fences::R
         jvm.spawn(tasks, table::LOG_RESERVE, reserve::LogReserve::default());
         jvm.spawn(tasks, table::QUEUE_RESERVE, reserve::QueueReserve::default());
         jvm.spawn(tasks, table::METADATA, metadata::Provisioning::default());
-        jvm.spawn(tasks, table::STANDBY_TABLES, metadata::heirs::StandbyTables::default());
+        jvm.spawn(tasks, table::STANDBY_TABLES, metadata::standby::StandbyTables::default());
         jvm.spawn(tasks, table::HIDDEN_TOPICS, metadata::outdated_topics::HiddenTopics::default());
         jvm.spawn(tasks, table::CANDIDATES, election::CandidateWatch);
         jvm.spawn(tasks, table::DISK_FAILOVER, election::DiskFailover);

@@ -34,7 +34,7 @@ use crate::{
         settings::{OnExit, Settings},
     },
     control::Leave,
-    converge::{self, agreement},
+    converge::{self, storage::agreement},
     events::Events,
     host::{
         accounts::{self, Account},

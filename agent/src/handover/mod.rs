@@ -11,7 +11,7 @@ pub mod survey;
 use crate::{
     admission::Admission,
     config::settings::Settings,
-    converge::fences,
+    converge::fencing::fences,
     host::hands,
     supervise::{
         Supervisor,

@@ -6,7 +6,7 @@ use super::{
 };
 use crate::{
     admission::Admission,
-    converge::fences,
+    converge::fencing::fences,
     host::owners,
     supervise::{self, Supervisor, systemd::foreign},
 };

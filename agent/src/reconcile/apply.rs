@@ -2,7 +2,7 @@
 
 use super::{install::Installer, observe::file_owner};
 use crate::{
-    converge::{fences, metadata::new_masters},
+    converge::{fencing::fences, metadata::new_masters},
     host::{
         accounts::Account,
         files::{self, FileError},

@@ -5,7 +5,7 @@
 use super::{Goal, Reconciler};
 use crate::{
     admission::Admission,
-    converge::agreement,
+    converge::storage::agreement,
     host::clock,
     resend::orphans,
     store::{branches, divergence, elected, lost_tables, mark, queues, rewind, scrub},

@@ -27,8 +27,8 @@ use crate::{
     admission::Admission,
     config::settings::Settings,
     converge::{
-        agreement,
-        fences::{self, HostFences},
+        fencing::fences::{self, HostFences},
+        storage::agreement,
     },
     events::{Events, Trends},
     handover::Handovers,

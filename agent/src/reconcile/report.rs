@@ -2,7 +2,7 @@
 
 use super::{Goal, Reconciler, ends, members, pid_of};
 use crate::{
-    converge::fences::HostFences,
+    converge::fencing::fences::HostFences,
     host::clock,
     resend,
     store::{alone, offsets, state},

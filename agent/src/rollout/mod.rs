@@ -12,7 +12,7 @@ pub use orders::{ByHand, Order, Progress, Wanted};
 
 use self::orders::Orders;
 use crate::{
-    converge::fences::Holds,
+    converge::fencing::fences::Holds,
     host::{
         clock,
         files::{self, FileError},

@@ -47,10 +47,10 @@ impl Task {
     }
 
     fn election<'g>(&self, goal: &'g Goal, name: &'g InstanceName, master: SocketAddr) -> Election<'g> {
-        let mut heirs =
+        let mut candidates =
             goal.desired.instance(name).and_then(|it| it.broker.as_ref()).map_or(Vec::new(), |it| it.others());
-        heirs.retain(|it| self.orders.1.to().is_none_or(|to| *to == it.host));
-        Election { cluster: &goal.desired.cluster, group: name.as_str(), master, heirs }
+        candidates.retain(|it| self.orders.1.to().is_none_or(|to| *to == it.host));
+        Election { cluster: &goal.desired.cluster, group: name.as_str(), master, candidates }
     }
 
     /// Has another in-sync member elected as master. The next step checks whether that worked.
@@ -62,7 +62,7 @@ impl Task {
         }
     }
 
-    /// Returns the refusals that still hold. It judges the heirs again without a drain.
+    /// Returns the refusals that still hold. It judges the candidates again without a drain.
     pub(super) async fn unfit_heirs(&mut self, goal: &Goal) -> BTreeMap<InstanceName, Cause> {
         for (name, _) in Vec::from_iter(self.refusals.extract_if(.., |_, (_, at)| at.elapsed() >= REFUSAL)) {
             let Some(master) = goal.desired.instance(&name).map(|it| it.address) else { continue };

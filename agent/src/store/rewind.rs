@@ -1,4 +1,4 @@
-//! The note that orders a master's consumers back to a fork. `converge::rewind` carries it out.
+//! The note that orders a master's consumers back to a fork. `converge::consumers` carries it out.
 
 use super::{
     notes::{self, Note},

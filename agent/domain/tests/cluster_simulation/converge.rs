@@ -1,5 +1,5 @@
 //! What an agent does to a running broker, and reports of it. The product decides: `runtime::plan`, the rewind and every
-//! judgement in a report. The glue is a model of `converge/broker.rs` and `reconcile/members.rs`.
+//! judgement in a report. The glue is a model of `converge/fencing/broker.rs` and `reconcile/members.rs`.
 
 use crate::{
     probe::process_state,

@@ -1,11 +1,10 @@
-//! Creates the topics, consumer groups, users and offsets that this host's brokers lack. It never deletes any.
+//! Creates the topics, consumer groups and users that this host's brokers lack. It never deletes any.
 
 mod declared;
 pub(super) mod former_masters;
-pub(super) mod heirs;
 pub mod new_masters;
-pub(super) mod offsets;
 pub(super) mod outdated_topics;
+pub(super) mod standby;
 
 use super::{Goal, Jvm, ProcessTask};
 use crate::{rocketmq::remoting::Broker, tasks::Next};
@@ -17,7 +16,7 @@ use rocketmq_agent_domain::{
 };
 use std::time::{Duration, Instant};
 
-const TIMEOUT: Duration = Duration::from_secs(5);
+pub(super) const TIMEOUT: Duration = Duration::from_secs(5);
 
 #[derive(Default)]
 pub(super) struct Provisioning {
@@ -39,6 +38,6 @@ pub(super) fn master_of<'e>(jvm: &Jvm, expected: &'e ExpectedBroker) -> Option<&
     expected.others().into_iter().find(|it| it.client_address.to_string() == listed)
 }
 
-fn master(jvm: &Jvm, expected: &ExpectedBroker) -> Option<Broker> {
+pub(super) fn master(jvm: &Jvm, expected: &ExpectedBroker) -> Option<Broker> {
     Some(Broker::new(&jvm.client, master_of(jvm, expected)?.address.to_string(), TIMEOUT))
 }

@@ -1,8 +1,9 @@
 //! Makes a broker register sooner than it would by itself. The first time is when the port of a starting 5.x broker opens,
 //! because a round of the probe takes seconds while JVMs start. The plan has the later ones.
 
-use super::{Goal, Jvm, ProcessTask, TIMEOUT, broker::Signals};
+use super::broker::Signals;
 use crate::{
+    converge::{Goal, Jvm, ProcessTask, TIMEOUT},
     rocketmq::remoting::{Broker, Client, NameServer, OnlineConfig, OnlineKey, RemotingError},
     tasks::Next,
 };
@@ -22,10 +23,10 @@ use tracing::debug;
 
 const PAUSE: Duration = Duration::from_millis(200);
 /// After this time a broker registers by itself (5.5.0 `BrokerController.start`).
-pub(super) const BY_ITSELF: Duration = Duration::from_secs(10);
+pub(in crate::converge) const BY_ITSELF: Duration = Duration::from_secs(10);
 
 /// Waits for the port of a starting broker. The fence task then makes it register, because that sets its permission.
-pub(super) struct FirstRegistration(pub watch::Sender<Signals>);
+pub(in crate::converge) struct FirstRegistration(pub watch::Sender<Signals>);
 
 impl ProcessTask for FirstRegistration {
     async fn pass(&mut self, jvm: &Jvm, _: &Goal, instance: &Instance) -> anyhow::Result<Next> {
@@ -64,7 +65,7 @@ async fn is_due(client: &Client, expected: &ExpectedBroker, namesrvs: &[SocketAd
 
 /// Makes a broker register at once, and returns whether it did. It does so whenever its permission is set, even to the
 /// same value.
-pub(super) async fn force(broker: &Broker) -> bool {
+pub(in crate::converge) async fn force(broker: &Broker) -> bool {
     let set_again = async {
         let mut same = OnlineConfig::default();
         match broker.config().await?.get(PERMISSION).map(|has| same.set(OnlineKey::BrokerPermission, has)) {

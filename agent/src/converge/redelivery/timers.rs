@@ -1,7 +1,7 @@
 //! Gives a member that has become the master the long timers that its wheel has lost ([`crate::resend::orphans`]).
 
-use super::{Goal, Jvm, ProcessTask};
 use crate::{
+    converge::{Goal, Jvm, ProcessTask},
     host::clock,
     resend::orphans,
     rocketmq::{backlog::TIMER, heir::roll_window, remoting::Broker},
@@ -39,7 +39,7 @@ struct PendingTimers {
 }
 
 #[derive(Default)]
-pub(super) struct TimerRecovery {
+pub(in crate::converge) struct TimerRecovery {
     pending: PendingTimers,
     /// When the note is renewed next, and whether the broker was a slave at the last renewal.
     renewal: Option<(Instant, bool)>,

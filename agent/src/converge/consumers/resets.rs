@@ -20,7 +20,7 @@ use tracing::debug;
 const STEP: Duration = Duration::from_millis(200);
 
 /// So many requests wait for their answers together. The master refuses sends until all are done.
-pub(super) const AT_ONCE: usize = 16;
+pub(in crate::converge) const AT_ONCE: usize = 16;
 
 /// Sets offsets for a fork at this time. `made` gets each one that is set, with whether running consumers will follow it.
 ///
@@ -61,7 +61,7 @@ async fn of_entry(broker: &Broker, method: Method, resets: &[Reset], at: Timesta
 ///
 /// # Errors
 /// It did not answer, is busy, or does not accept the agent.
-pub(super) fn is_taken(answer: Result<(), RemotingError>) -> Result<bool, RemotingError> {
+pub(in crate::converge) fn is_taken(answer: Result<(), RemotingError>) -> Result<bool, RemotingError> {
     match answer {
         Err(error) if is_refusal(&error) && !error.is_retryable() => {
             debug!("a consumer offset is not set: {error}");
@@ -77,7 +77,7 @@ fn is_refusal(error: &RemotingError) -> bool {
 
 /// The queues of a slave that may have a pending reset.
 #[derive(Default)]
-pub(super) struct PendingResets {
+pub(in crate::converge) struct PendingResets {
     /// The election after which they were listed.
     epoch: Option<Epoch>,
     /// Topic, group, queueId and offset.
@@ -112,7 +112,7 @@ impl PendingResets {
 ///
 /// # Errors
 /// The master does not answer.
-pub(super) async fn release_idle(master: &Broker, resets: &[Reset]) -> Result<(), RemotingError> {
+pub(in crate::converge) async fn release_idle(master: &Broker, resets: &[Reset]) -> Result<(), RemotingError> {
     let mut groups = master.subscription_groups().await?;
     groups.retain(|group, _| resets.iter().any(|it| it.group == *group));
     for group in groups.keys() {

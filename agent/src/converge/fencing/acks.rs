@@ -1,7 +1,8 @@
 //! Watches whether the slaves of a sync master still acknowledge. The probe's rounds are too far apart for that.
 
-use super::{Goal, Jvm, ProcessTask, broker::Signals};
+use super::broker::Signals;
 use crate::{
+    converge::{Goal, Jvm, ProcessTask},
     rocketmq::remoting::{Broker, HaStatus, RemotingError},
     tasks::Next,
 };
@@ -13,7 +14,7 @@ use tokio::sync::watch;
 /// A look must end long before a slave counts as stalled.
 const TIMEOUT: Duration = Duration::from_millis(700);
 
-pub(super) struct AckWatch {
+pub(in crate::converge) struct AckWatch {
     began: Instant,
     clock: AckClock,
     signals: watch::Sender<Signals>,

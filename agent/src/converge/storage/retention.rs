@@ -1,8 +1,8 @@
 //! Follows the retention of a running slave's master. A slave whose next message has expired is restarted, so that its
 //! admission begins a new copy. The files of a copy get their age back once the master has deleted its own.
 
-use super::{Goal, Jvm, ProcessTask};
 use crate::{
+    converge::{Goal, Jvm, ProcessTask},
     store::{commit_log::LocalLog, room::lacks_room},
     supervise::restarts::Reason,
     sync::RemoteLog,
@@ -13,7 +13,7 @@ use std::sync::Arc;
 use tracing::warn;
 
 #[derive(Default)]
-pub(super) struct RetentionWatch {
+pub(in crate::converge) struct RetentionWatch {
     /// The files before this offset have their age back.
     dated_until: u64,
 }

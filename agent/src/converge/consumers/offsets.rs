@@ -2,9 +2,12 @@
 //! table once a consumer has pulled (apache/rocketmq#10284). A consumer that starts while the master is away would find no
 //! offset, and begin at the end of its queues.
 
-use super::{TIMEOUT, master};
+use super::resets::is_taken;
 use crate::{
-    converge::{Goal, Jvm, ProcessTask, resets::is_taken},
+    converge::{
+        Goal, Jvm, ProcessTask,
+        metadata::{TIMEOUT, master},
+    },
     rocketmq::remoting::{Broker, RemotingError},
     tasks::Next,
 };

@@ -1,7 +1,7 @@
 //! Notes which queues a running broker has, so that its slave can tell a deleted topic from lost files.
 
-use super::{Goal, Jvm, ProcessTask, TIMEOUT};
 use crate::{
+    converge::{Goal, Jvm, ProcessTask, TIMEOUT},
     host::unprivileged,
     rocketmq::remoting::{Broker, RemotingError},
     store::{commit_log::LogError, queues::census, state::StoreError},
@@ -18,7 +18,7 @@ const LONGEST_WALK: Duration = Duration::from_secs(120);
 const EVERY: Duration = Duration::from_secs(7);
 
 #[derive(Default)]
-pub(super) struct QueueCensus {
+pub(in crate::converge) struct QueueCensus {
     /// The store's fingerprint before the last count.
     fingerprint: Option<u64>,
 }

@@ -3,7 +3,7 @@
 
 use super::*;
 use crate::{
-    converge::{Inputs, fences::HostFences},
+    converge::{Inputs, fencing::fences::HostFences},
     peers::Peers,
     rocketmq::remoting::{
         Client, RemotingCommand,

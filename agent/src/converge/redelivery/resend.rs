@@ -1,8 +1,8 @@
 //! Sends the set-aside files of this host's members that are due. It follows the report, so it does nothing while no
 //! member has the warning `resending`.
 
-use super::Inputs;
 use crate::{
+    converge::Inputs,
     resend::{self, Order},
     rocketmq::{
         acl, masters,
@@ -31,7 +31,7 @@ const TIMEOUT: Duration = Duration::from_secs(15);
 /// SEND_OK, and each such attempt leaves a duplicate.
 const WHILE_NOT_READY: u32 = 30;
 
-pub(super) struct Resender {
+pub(in crate::converge) struct Resender {
     inputs: Inputs,
     members: BTreeMap<InstanceName, Attempts>,
 }

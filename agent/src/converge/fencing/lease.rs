@@ -1,8 +1,9 @@
 //! Watches the slaves of an elected master, and asks the controllers when one is gone. A round of the probe takes too long
 //! for that while hosts are silent. The loop ends a master whose lease runs out: `rocketmq_agent_domain::health::lease`.
 
-use super::{Goal, Inputs, Jvm, ProcessTask, broker::Signals, has_controllers};
+use super::broker::Signals;
 use crate::{
+    converge::{Goal, Inputs, Jvm, ProcessTask, has_controllers},
     rocketmq::remoting::Controller,
     supervise::{
         restarts::Reason,
@@ -28,13 +29,13 @@ const TIMEOUT: Duration = Duration::from_millis(1500);
 
 /// What the controllers say while sends wait for a slave that is gone. It is newer than the probe's facts.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
-pub(super) struct News {
+pub(in crate::converge) struct News {
     pub state: Option<SyncState>,
     /// No slave is left, and most controllers are silent.
     pub is_unheard: bool,
 }
 
-pub(super) struct LeaseWatch {
+pub(in crate::converge) struct LeaseWatch {
     began: Instant,
     lease: Option<Lease>,
     /// The connections of its slaves.
@@ -111,7 +112,7 @@ fn is_fixed(jvm: &Jvm) -> bool {
 
 /// Returns whether a master waits for all its members by their number.
 async fn is_held_back(jvm: &Jvm, instance: &Instance, members: usize) -> bool {
-    let config = jvm.broker(instance, super::TIMEOUT).config().await;
+    let config = jvm.broker(instance, crate::converge::TIMEOUT).config().await;
     config.is_ok_and(|it| quorum::is_fixed(&it) && quorum::waits_for_all(&it, members))
 }
 
@@ -126,7 +127,11 @@ async fn ask(jvm: &Jvm, goal: &Goal, instance: &Instance, expected: &ExpectedBro
 }
 
 /// Returns a group's state, or else the standing of a master that gets none. All controllers but their leader refuse.
-pub(super) async fn state(jvm: &Jvm, goal: &Goal, expected: &ExpectedBroker) -> Result<SyncState, Standing> {
+pub(in crate::converge) async fn state(
+    jvm: &Jvm,
+    goal: &Goal,
+    expected: &ExpectedBroker,
+) -> Result<SyncState, Standing> {
     let group = [expected.group.as_str()];
     let all: Vec<_> =
         goal.desired.controllers.iter().map(|it| Controller::new(&jvm.client, it.to_string(), TIMEOUT)).collect();

@@ -1,8 +1,8 @@
 //! Orders a rewind when a master starts beside a slave whose queues are not repaired yet. Consumers that have read such a
 //! queue hold offsets of other messages, and would skip the master's.
 
-use super::{Goal, Jvm, ProcessTask};
 use crate::{
+    converge::{Goal, Jvm, ProcessTask},
     host::clock,
     store::{commit_log::LocalLog, offsets, rewind},
     sync::RemoteLog,
@@ -25,7 +25,7 @@ use tracing::{debug, warn};
 const TIMEOUT: Duration = Duration::from_secs(4);
 
 /// Compares once, while the JVM starts.
-pub(super) struct NumberingCheck;
+pub(in crate::converge) struct NumberingCheck;
 
 impl ProcessTask for NumberingCheck {
     async fn pass(&mut self, jvm: &Jvm, _: &Goal, instance: &Instance) -> anyhow::Result<Next> {

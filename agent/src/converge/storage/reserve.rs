@@ -1,8 +1,8 @@
 //! Keeps disk blocks allocated ahead of a running broker's log and queues. A broker that finds its disk full acknowledges
 //! messages that it cannot write, and the fence for a full disk comes only with the next round of the probe.
 
-use super::{Goal, Jvm, ProcessTask, TIMEOUT};
 use crate::{
+    converge::{Goal, Jvm, ProcessTask, TIMEOUT},
     host::unprivileged,
     store::{disk_gate, queue_reserve},
     tasks::Next,
@@ -31,7 +31,7 @@ fn excuse(error: io::Error) -> io::Result<()> {
 }
 
 #[derive(Default)]
-pub(super) struct LogReserve {
+pub(in crate::converge) struct LogReserve {
     /// The end of the log at which the reserve is renewed.
     due: u64,
 }
@@ -48,7 +48,7 @@ impl ProcessTask for LogReserve {
 }
 
 #[derive(Default)]
-pub(super) struct QueueReserve {
+pub(in crate::converge) struct QueueReserve {
     /// The end of the log at the last complete walk.
     covered: Option<u64>,
 }

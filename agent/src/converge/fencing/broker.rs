@@ -3,17 +3,17 @@
 
 mod keys;
 #[cfg(test)]
-pub(super) mod tests;
+pub(in crate::converge) mod tests;
 mod writer;
 
 use self::writer::Writer;
 use super::{
-    Goal, Inputs, Jvm, ProcessTask, TIMEOUT,
     fences::{self, BrokerFences, Running},
     lease::News,
     registration, wake_up,
 };
 use crate::{
+    converge::{Goal, Inputs, Jvm, ProcessTask, TIMEOUT},
     host::clock,
     rocketmq::remoting::{Broker, OnlineKey},
     store::{alone, branches},
@@ -37,14 +37,14 @@ use tracing::{info, warn};
 
 /// What other tasks find between two rounds of the probe.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
-pub(super) struct Signals {
+pub(in crate::converge) struct Signals {
     pub controllers: News,
     pub acks: Acks,
     /// The port of a starting broker has opened, and it should register now.
     pub must_register: bool,
 }
 
-pub(super) struct Fencer {
+pub(in crate::converge) struct Fencer {
     began: Instant,
     answered_at: Option<Timestamp>,
     /// How many members it was last seen to wait for.

@@ -1,8 +1,8 @@
 //! Wakes a slave of this host as soon as it could connect to its master. Until it does, sends to a sync master time out.
 //! The slave only does sooner what it would do within 5 s: it gets no address that it does not have already.
 
-use super::TIMEOUT;
 use crate::{
+    converge::TIMEOUT,
     rocketmq::remoting::{Broker, Client, HA_HEARTBEAT, HaStatus, RemotingError, WakeUp},
     store::mark,
 };
@@ -29,7 +29,7 @@ fn master_of(instance: &Instance) -> Option<&Partner> {
 
 /// The wake-ups of one process.
 #[derive(Default)]
-pub(super) struct Slave {
+pub(in crate::converge) struct Slave {
     /// Ends with whether the slave was woken.
     attempt: Option<JoinHandle<bool>>,
     /// It was woken and has not connected since. A second wake-up would not help it.

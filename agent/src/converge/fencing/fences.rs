@@ -2,8 +2,8 @@
 //! [`super::broker`] puts them into running brokers. Two notes in a master's folder outlive the agent: that the agent
 //! took its permission, and that it was promoted and has taken no sends since.
 
-use super::metadata::new_masters;
 use crate::{
+    converge::metadata::new_masters,
     host::{
         clock,
         files::{self, FileError},
@@ -46,7 +46,12 @@ pub struct BrokerFences {
 }
 
 /// Returns the facts for a broker's fences. `refuses` says whether it refuses sends now.
-pub(super) fn facts(desired: &Desired, instance: &Instance, holds: &Holds, refuses: impl FnOnce() -> bool) -> Facts {
+pub(in crate::converge) fn facts(
+    desired: &Desired,
+    instance: &Instance,
+    holds: &Holds,
+    refuses: impl FnOnce() -> bool,
+) -> Facts {
     let launch = &instance.launch;
     Facts {
         hold: holds.get(&launch.instance).copied(),
@@ -60,7 +65,7 @@ pub(super) fn facts(desired: &Desired, instance: &Instance, holds: &Holds, refus
 }
 
 /// Returns the fences for a broker's file.
-pub(super) fn for_file(desired: &Desired, instance: &Instance, holds: &Holds, process: Process) -> Fences {
+pub(in crate::converge) fn for_file(desired: &Desired, instance: &Instance, holds: &Holds, process: Process) -> Fences {
     let refuses = || send_fence::says_so(&conf(instance).unwrap_or_default());
     fence::reasons(instance, facts(desired, instance, holds, refuses).for_file(), process.for_file())
 }
@@ -146,7 +151,7 @@ pub fn note_promotions(desired: &Desired) {
 }
 
 /// Forgets a promotion whose fence has ended.
-pub(super) fn end_promotion(instance: &Instance) {
+pub(in crate::converge) fn end_promotion(instance: &Instance) {
     let note = promotion(&instance.launch);
     if note.exists() && mark::settles_until(instance).is_none() {
         // If this fails, the next round tries again.
@@ -160,7 +165,7 @@ fn taken_path(launch: &Launch) -> PathBuf {
 }
 
 /// Returns the note that the agent fences a master, if there is one.
-pub(super) fn taken(launch: &Launch) -> Option<FenceNote> {
+pub(in crate::converge) fn taken(launch: &Launch) -> Option<FenceNote> {
     let text = files::read(&taken_path(launch)).ok()??;
     Some(serde_json::from_slice(&text).unwrap_or_default())
 }
@@ -188,7 +193,7 @@ pub fn leftovers(desired: &Desired) -> Vec<Text> {
 }
 
 /// Writes that note. The usual one is empty, so that it fits on a full disk.
-pub(super) fn note_taken(launch: &Launch, note: &FenceNote) -> Result<(), FileError> {
+pub(in crate::converge) fn note_taken(launch: &Launch, note: &FenceNote) -> Result<(), FileError> {
     let text = serde_json::to_vec(note).ok().filter(|_| *note != FenceNote::default()).unwrap_or_default();
     files::write_file(&taken_path(launch), &text, 0o640, None)
 }
@@ -199,7 +204,7 @@ fn claim(launch: &Launch) -> Result<(), FileError> {
 }
 
 /// Notes the fence of a turn that an earlier agent began without a note.
-pub(super) fn inherit(desired: &Desired, turns: &Turns) {
+pub(in crate::converge) fn inherit(desired: &Desired, turns: &Turns) {
     if let Some(Err(error)) =
         turns.inherited.as_ref().and_then(|name| desired.instance(name)).map(|it| claim(&it.launch))
     {
@@ -219,7 +224,7 @@ pub fn before_writing(desired: &Desired, file: &RenderedFile) -> Result<(), File
 }
 
 /// Deletes the note of a process that has its permission back, once its file has no fence either.
-pub(super) fn release(instance: &Instance) {
+pub(in crate::converge) fn release(instance: &Instance) {
     if conf(instance).is_some_and(|conf| !send_fence::is_read_only(&conf)) {
         // If this fails, the next round tries again.
         let _ = fs::remove_file(taken_path(&instance.launch));

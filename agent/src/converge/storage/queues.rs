@@ -1,8 +1,8 @@
 //! Compares a running slave's queues with its master's. It carries the deletion of a topic to the slave at once. Any other
 //! difference becomes a warning, and a request for a restart.
 
-use super::{Goal, Jvm, ProcessTask, metadata::master_of};
 use crate::{
+    converge::{Goal, Jvm, ProcessTask, metadata::master_of},
     rocketmq::remoting::{Broker, RemotingError},
     store::{commit_log::LocalLog, queues},
     supervise::restarts::Reason,
@@ -37,9 +37,9 @@ struct Watch {
 }
 
 #[derive(Default)]
-pub(super) struct QueueCheck(Option<Watch>);
+pub(in crate::converge) struct QueueCheck(Option<Watch>);
 
-pub(super) fn are_compared(instance: &Instance) -> bool {
+pub(in crate::converge) fn are_compared(instance: &Instance) -> bool {
     !instance.launch.partners.is_empty() && instance.broker.as_ref().is_some_and(|it| are_plain(&it.config))
 }
 

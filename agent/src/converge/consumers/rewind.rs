@@ -1,10 +1,8 @@
 //! Moves the consumers of a master back to a fork. It answers the requests of `rocketmq_agent_domain::rewind`.
 
-use super::{
-    Goal, Jvm, ProcessTask, has_controllers, lease,
-    resets::{self, AT_ONCE, PendingResets},
-};
+use super::resets::{self, AT_ONCE, PendingResets};
 use crate::{
+    converge::{Goal, Jvm, ProcessTask, fencing::lease, has_controllers},
     host::clock,
     rocketmq::remoting::Broker,
     store::{commit_log::LocalLog, rewind},
@@ -35,7 +33,7 @@ const TIMEOUT: Duration = Duration::from_secs(5);
 const LOOK: Duration = Duration::from_secs(1);
 
 #[derive(Default)]
-pub(super) struct Rewinder {
+pub(in crate::converge) struct Rewinder {
     began: Option<Instant>,
     memory: Memory,
     pending: PendingResets,
@@ -174,5 +172,5 @@ async fn leader(jvm: &Jvm, goal: &Goal, instance: &Instance) -> anyhow::Result<(
     }
     let Some(book) = jvm.inputs.book.clone().filter(|it| it.has_trust()) else { return Ok((Leader::Other, None)) };
     let log = RemoteLog::new(other.host.clone(), book, expected.group.clone());
-    Ok((Leader::Other, Some(timeout(super::TIMEOUT, log.extent()).await??)))
+    Ok((Leader::Other, Some(timeout(crate::converge::TIMEOUT, log.extent()).await??)))
 }

@@ -1,0 +1,8 @@
+//! Whether a running broker takes sends, and whom it waits for.
+
+pub(super) mod acks;
+pub(super) mod broker;
+pub mod fences;
+pub(super) mod lease;
+pub(super) mod registration;
+mod wake_up;

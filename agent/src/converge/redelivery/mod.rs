@@ -1,0 +1,4 @@
+//! Messages that a master must get again.
+
+pub(super) mod resend;
+pub(super) mod timers;

@@ -1,0 +1,7 @@
+//! A running broker's commit log, queues and disk space.
+
+pub mod agreement;
+pub(super) mod census;
+pub(super) mod queues;
+pub(super) mod reserve;
+pub(super) mod retention;
