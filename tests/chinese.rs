@@ -2,7 +2,7 @@
 //! words that are no text.
 #![allow(clippy::disallowed_methods, clippy::unwrap_used, clippy::panic)]
 
-use rocketmq_agent::doctor::CHECKS;
+use rocketmq_agent::maintenance::doctor::CHECKS;
 use std::{fs, process::Command};
 
 /// Returns the lines with three consecutive English words. Commands to type and messages from the kernel do not count.

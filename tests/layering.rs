@@ -66,10 +66,21 @@ fn the_pure_core_names_no_module_that_does_io() {
     }
 }
 
-/// Returns the top-level modules of a package in the order of its `lib.rs`.
+/// The folders of `agent/src` that only hold rooms.
+const WINGS: [&str; 5] = ["cluster", "monitoring", "replicas", "lifecycle", "maintenance"];
+
+/// Returns the rooms of a package in the order of its `lib.rs` and its wings.
 fn rooms(src: &Path) -> Vec<String> {
-    let text = fs::read_to_string(src.join("lib.rs")).unwrap();
-    text.lines().filter_map(|line| Some(line.strip_prefix("pub mod ")?.strip_suffix(';')?.to_owned())).collect()
+    let modules = |file: PathBuf| -> Vec<String> {
+        let text = fs::read_to_string(file).unwrap();
+        text.lines().filter_map(|line| Some(line.strip_prefix("pub mod ")?.strip_suffix(';')?.to_owned())).collect()
+    };
+    let open = |name: String| if WINGS.contains(&&*name) { modules(src.join(name).join("mod.rs")) } else { vec![name] };
+    modules(src.join("lib.rs")).into_iter().flat_map(open).collect()
+}
+
+fn room_of(relative: &Path) -> &str {
+    relative.iter().map(|part| part.to_str().unwrap()).find(|part| !WINGS.contains(part)).unwrap()
 }
 
 /// Tests may use any module.
@@ -89,8 +100,8 @@ fn each_room_uses_only_rooms_before_it() {
         assert!(rooms.len() > 10, "{rooms:?}");
         for path in sources(&src) {
             let relative = path.strip_prefix(&src).unwrap();
-            let room = relative.iter().next().unwrap().to_str().unwrap();
-            if ["lib.rs", "main.rs"].contains(&room)
+            let room = room_of(relative);
+            if ["lib.rs", "main.rs", "mod.rs"].contains(&room)
                 || relative.iter().any(|part| part == "tests" || part == "tests.rs")
             {
                 continue;
@@ -107,33 +118,35 @@ fn each_room_uses_only_rooms_before_it() {
     assert!(wrong.is_empty(), "{}", wrong.join("\n"));
 }
 
-/// Returns the first segments of all `crate::` paths, including those in grouped imports.
+/// Returns the rooms of all `crate::` paths, including those in grouped imports.
 fn uses(text: &str) -> BTreeSet<String> {
     let text: String = text.lines().filter(|line| !line.trim_start().starts_with("//")).collect();
-    let mut found = BTreeSet::new();
-    let name = |text: &str| text.chars().take_while(|c| c.is_ascii_alphanumeric() || *c == '_').collect::<String>();
-    for (at, _) in text.match_indices("crate::") {
-        let rest = &text[at + "crate::".len()..];
-        let Some(group) = rest.strip_prefix('{') else {
-            found.insert(name(rest));
-            continue;
-        };
-        let (mut depth, mut start) = (0, true);
-        for (index, c) in group.char_indices() {
-            match c {
-                '{' => depth += 1,
-                '}' if depth == 0 => break,
-                '}' => depth -= 1,
-                ',' if depth == 0 => start = true,
-                c if start && !c.is_whitespace() => {
-                    found.insert(name(&group[index..]));
-                    start = false;
-                }
-                _ => {}
-            }
+    text.match_indices("crate::").flat_map(|(at, start)| rooms_in(&text[at + start.len()..])).collect()
+}
+
+/// Returns the rooms of the path or the group of paths that a text begins with.
+fn rooms_in(text: &str) -> Vec<String> {
+    let Some(group) = text.strip_prefix('{') else {
+        let name: String = text.chars().take_while(|c| c.is_ascii_alphanumeric() || *c == '_').collect();
+        return text[name.len()..].strip_prefix("::").filter(|_| WINGS.contains(&&*name)).map_or(vec![name], rooms_in);
+    };
+    let (mut depth, mut found) = (0, rooms_in(group.trim_start()));
+    for (index, c) in group.char_indices() {
+        match c {
+            '{' => depth += 1,
+            '}' if depth == 0 => break,
+            '}' => depth -= 1,
+            ',' if depth == 0 => found.extend(rooms_in(group[index + 1..].trim_start())),
+            _ => {}
         }
     }
     found
+}
+
+#[test]
+fn rooms_are_found_behind_their_wings() {
+    let found = uses("use crate::{host::{a, b}, cluster::{peers, sync::{c, d}}}; crate::lifecycle::rollout::e();");
+    assert_eq!(Vec::from_iter(found), ["host", "peers", "rollout", "sync"]);
 }
 
 #[test]
@@ -206,7 +219,7 @@ fn rooms_with(texts: &[&str]) -> Vec<String> {
     for path in sources(&src).iter().filter(|path| !path.to_string_lossy().contains("/tests")) {
         let code = fs::read_to_string(path).unwrap();
         if texts.iter().any(|text| without_tests(&code).contains(text)) {
-            rooms.insert(path.strip_prefix(&src).unwrap().iter().next().unwrap().to_str().unwrap().to_owned());
+            rooms.insert(room_of(path.strip_prefix(&src).unwrap()).to_owned());
         }
     }
     Vec::from_iter(rooms)

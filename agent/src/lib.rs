@@ -12,51 +12,27 @@ pub mod host;
 
 pub mod tasks;
 
-pub mod events;
-
 pub mod config;
 
 pub mod rocketmq;
 
 pub mod store;
 
-pub mod resend;
-
 pub mod supervise;
 
-pub mod sync;
+pub mod cluster;
 
-pub mod peers;
+pub mod monitoring;
 
-pub mod scrub;
-
-pub mod admission;
+pub mod replicas;
 
 pub mod probe;
 
 pub mod converge;
 
-pub mod handover;
+pub mod lifecycle;
 
-pub mod rollout;
-
-pub mod notify;
-
-pub mod reconcile;
-
-pub mod control;
-
-pub mod operations;
-
-pub mod http;
-
-pub mod doctor;
-
-pub mod remove;
-
-pub mod support;
-
-pub mod setup;
+pub mod maintenance;
 
 pub mod daemon;
 

@@ -9,7 +9,7 @@ use bytes::Bytes;
 use http_body_util::{BodyExt, Empty};
 use hyper::{Request, StatusCode, client::conn::http1::SendRequest};
 use hyper_util::rt::TokioIo;
-use rocketmq_agent::sync::trust::{Identity, Keys, Secrets};
+use rocketmq_agent::cluster::sync::trust::{Identity, Keys, Secrets};
 use std::{
     env,
     error::Error,

@@ -5,7 +5,7 @@ mod pages;
 mod paths;
 mod translations;
 
-use rocketmq_agent::{doctor::CHECKS, host::journal::message_id};
+use rocketmq_agent::{host::journal::message_id, maintenance::doctor::CHECKS};
 use rocketmq_agent_domain::{
     cluster_file::{
         problem::{RULES, WARNINGS},

@@ -4,8 +4,8 @@ use crate::targets::{REPORT, Take, files};
 use bytes::{Bytes, BytesMut};
 use futures_util::{SinkExt, StreamExt};
 use rocketmq_agent::{
-    http::{ConfigView, Door, Heartbeat, Limits, Published, answer_agent_checks},
-    peers::{Peers, reach::Reach},
+    cluster::peers::{Peers, reach::Reach},
+    monitoring::http::{ConfigView, Door, Heartbeat, Limits, Published, answer_agent_checks},
     rocketmq::{
         distribution::{DistributionSource, Wanted, ensure},
         remoting::{Broker, Client, Controller, FrameCodec, NameServer, RemotingCommand},

@@ -3,8 +3,8 @@
 use crate::served;
 use bytes::BytesMut;
 use rocketmq_agent::{
+    cluster::sync::ledger::{GENERATIONS, Ledger},
     rocketmq::remoting::FrameCodec,
-    sync::ledger::{GENERATIONS, Ledger},
 };
 use rocketmq_agent_domain::{
     desired::{HostFacts, Java, desired},

@@ -2,8 +2,8 @@
 
 use crate::world::{cause, healthy, name, read_to_end, soon, troubled};
 use rocketmq_agent::{
-    http::{ConfigView, Door, Heartbeat, Limits, Published, answer_agent_checks, bind},
-    peers::{Peers, reach::Reach},
+    cluster::peers::{Peers, reach::Reach},
+    monitoring::http::{ConfigView, Door, Heartbeat, Limits, Published, answer_agent_checks, bind},
 };
 use rocketmq_agent_domain::health::report::{HostReport, State};
 use std::{net::SocketAddr, sync::Arc, time::Duration};

@@ -1,7 +1,7 @@
 //! Tests who gets more than health, and the events that open pages follow.
 
 use crate::world::{Agent, Reply, healthy, send, soon, troubled};
-use rocketmq_agent::http::{Door, Limits};
+use rocketmq_agent::monitoring::http::{Door, Limits};
 use std::{fs, os::unix::fs::PermissionsExt, path::Path};
 use tokio::{
     io::{AsyncReadExt, AsyncWriteExt},

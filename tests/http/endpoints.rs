@@ -1,7 +1,7 @@
 //! Tests every path with every method.
 
 use crate::world::{Agent, Reply, ask, cause, healthy, read_to_end, send, soon, troubled};
-use rocketmq_agent::{host::web, http::Limits};
+use rocketmq_agent::{host::web, monitoring::http::Limits};
 use rocketmq_agent_domain::{
     health::{
         in_sync::Lag,
@@ -280,7 +280,7 @@ async fn a_figure_that_json_cannot_express_is_left_out() {
 
 #[tokio::test]
 async fn the_page_of_metrics_has_every_metric() {
-    let peers = rocketmq_agent::peers::Peers::new("vm1".parse().unwrap(), Vec::new());
+    let peers = rocketmq_agent::cluster::peers::Peers::new("vm1".parse().unwrap(), Vec::new());
     std::sync::Arc::new(peers).keep_watch();
     let agent = Agent::start(Some(healthy("vm1"))).await;
     let metrics = agent.get("/metrics").await.body;

@@ -3,7 +3,7 @@
 
 use crate::world::{Agent, Reply, healthy, read_to_end, send, soon};
 use proptest::{collection::vec, prelude::*, test_runner::TestRunner};
-use rocketmq_agent::http::Limits;
+use rocketmq_agent::monitoring::http::Limits;
 use std::time::Duration;
 use tokio::{io::AsyncWriteExt, net::TcpStream};
 

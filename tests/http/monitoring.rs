@@ -2,7 +2,7 @@
 //! and every alert is complete and tested both ways. The ignored tests need promtool and amtool: `make monitoring` runs them.
 
 use crate::world::{Agent, Reply, SOON, cause, send, troubled};
-use rocketmq_agent::doctor::CHECKS;
+use rocketmq_agent::maintenance::doctor::CHECKS;
 use rocketmq_agent_domain::{explain::meaning, health::report::HostReport, plan::Blocked, vocabulary::Timestamp};
 use serde_json::{Value, json};
 use std::{

@@ -2,7 +2,7 @@
 
 use crate::world::{Agent, healthy, name, soon};
 use axum::{Router, http::StatusCode, response::Redirect, routing::get};
-use rocketmq_agent::peers::{Patience, Peers};
+use rocketmq_agent::cluster::peers::{Patience, Peers};
 use rocketmq_agent_domain::health::{cluster::ClusterReport, report::HostView};
 use std::{
     net::SocketAddr,

@@ -1,8 +1,8 @@
 //! An HTTP server with test reports, and a client that sends raw bytes.
 
 use rocketmq_agent::{
-    http::{ConfigView, Door, Heartbeat, Limits, Published, bind, serve},
-    peers::{Peers, reach::Reach},
+    cluster::peers::{Peers, reach::Reach},
+    monitoring::http::{ConfigView, Door, Heartbeat, Limits, Published, bind, serve},
 };
 use rocketmq_agent_domain::{
     desired::TargetGroup,

@@ -15,7 +15,7 @@ import time
 
 import scenes
 
-PAGE = (scenes.ROOT / "agent/src/http/page.html").read_text()
+PAGE = (scenes.ROOT / "agent/src/monitoring/http/page.html").read_text()
 INTO = scenes.ROOT / "target/page"
 # Scene, report, query, window, dark.
 SCENES = [

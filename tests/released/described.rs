@@ -7,7 +7,7 @@ use std::{path::Path, process::Command};
 /// Units and package scripts run these, and the help does not list them.
 const HIDDEN: [&str; 6] = ["ready", "carry-offsets", "owns-homes", "admit", "await-permit", "prepare-store"];
 
-pub const METRICS: &str = "agent/src/http/metrics.rs";
+pub const METRICS: &str = "agent/src/monitoring/http/metrics.rs";
 
 pub fn commands(program: &Path, found: &mut Interface) {
     command(program, &[], found);
@@ -50,7 +50,7 @@ pub fn files(read: &dyn Fn(&str) -> Option<String>, found: &mut Interface) {
     let json = |path| serde_json::from_str::<Value>(&read(path).unwrap()).unwrap();
     let keys = json("conf/cluster.schema.json");
     schema(&keys, &keys, "key cluster.toml ", found);
-    let api = json("agent/src/http/openapi.json");
+    let api = json("agent/src/monitoring/http/openapi.json");
     for (path, methods) in api["paths"].as_object().unwrap() {
         let get = &methods["get"];
         for parameter in get["parameters"].as_array().into_iter().flatten() {

@@ -65,7 +65,9 @@ impl Interface {
 fn every_interface_of_a_release_is_there_with_its_type() {
     let program = Path::new(env!("CARGO_BIN_EXE_rocketmq-agent"));
     let read = |path: &str| match path {
-        described::METRICS => Some(files(&root().join("agent/src/http")).iter().flat_map(fs::read_to_string).collect()),
+        described::METRICS => {
+            Some(files(&root().join("agent/src/monitoring/http")).iter().flat_map(fs::read_to_string).collect())
+        }
         _ => fs::read_to_string(root().join(path)).ok(),
     };
     let mut today = Interface::of(program, &read);

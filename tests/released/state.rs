@@ -3,13 +3,13 @@
 
 use super::{RELEASES, files, fixture};
 use rocketmq_agent::{
-    admission::Admission,
+    cluster::sync::ledger::{GENERATIONS, Ledger},
     config::{cluster::Applied, inventory::Inventory, settings::Settings},
-    control::audit::Audit,
-    events::{Events, Trends},
     host::hands,
+    lifecycle::control::audit::Audit,
+    monitoring::events::{Events, Trends},
+    replicas::admission::Admission,
     supervise::{self, process},
-    sync::ledger::{GENERATIONS, Ledger},
 };
 use rocketmq_agent_domain::{
     admission::{
@@ -21,7 +21,7 @@ use rocketmq_agent_domain::{
     health::report::Event,
     language::{Text, in_both},
     observed::StoreMark,
-    operations::adoption::{Predecessor, handover::Stage},
+    operations::adoption::{Predecessor, transfer::Stage},
     register::document::intent::Course,
     resend::Deliveries,
     rollout::Record,

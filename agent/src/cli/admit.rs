@@ -4,11 +4,11 @@
 
 use super::{exit_code, log, show_token};
 use crate::{
-    admission::Admission,
     config::{
         inventory::Inventory,
         settings::{LastGood, Settings},
     },
+    replicas::admission::Admission,
 };
 use rocketmq_agent_domain::{
     language::Text,

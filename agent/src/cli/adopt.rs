@@ -8,7 +8,7 @@ use super::{
 };
 use crate::{
     config::settings::Settings,
-    control::{Custody, Wish},
+    lifecycle::control::{Custody, Wish},
 };
 use anyhow::{Context, bail, ensure};
 use rocketmq_agent_domain::{

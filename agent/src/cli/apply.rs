@@ -11,13 +11,13 @@ use super::{
     status, unread,
 };
 use crate::{
+    cluster::sync::{Voters, proposal},
     config::{
         addresses::looked_up_again,
         cluster::{Cluster, ClusterError},
         settings::Settings,
     },
-    control::{Applied, Apply, Client, ClusterConfig, HostConfig},
-    sync::{Voters, proposal},
+    lifecycle::control::{Applied, Apply, Client, ClusterConfig, HostConfig},
 };
 use rocketmq_agent_domain::{
     cluster_file::{choices::Restart, is_same_file},

@@ -3,7 +3,7 @@
 use super::{apply::author, language::complain};
 use crate::{
     config::settings::Settings,
-    control::audit::{Audit, Line, Who},
+    lifecycle::control::audit::{Audit, Line, Who},
 };
 use rocketmq_agent_domain::language::Text;
 

@@ -2,7 +2,7 @@
 //! (ExecStartPre), under the instance's lock. It needs no file: addresses and folders are arguments.
 
 use super::{exit_code, log};
-use crate::{admission::Admission, config::settings::Settings, host::hands, store::offsets};
+use crate::{config::settings::Settings, host::hands, replicas::admission::Admission, store::offsets};
 use rocketmq_agent_domain::vocabulary::InstanceName;
 use std::{net::SocketAddr, path::PathBuf, process::ExitCode};
 

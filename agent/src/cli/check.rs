@@ -1,12 +1,12 @@
 //! `check`: validates a cluster file offline and says what would run where.
 
 use super::{exit_code, language::safe, mistakes::Format};
+use crate::cluster::sync::proposal;
 use crate::config::{
     cluster::{Cluster, ClusterError},
     inventory::Inventory,
     settings::Settings,
 };
-use crate::sync::proposal;
 use rocketmq_agent_domain::{
     cluster_file::choices::SyncPolicy,
     desired::memory,

@@ -3,7 +3,7 @@
 use super::{exit_code, language::safe};
 use crate::{
     config::settings::Settings,
-    doctor::{CHECKS, Check, CheckStatus, Finding, Host, Report},
+    maintenance::doctor::{CHECKS, Check, CheckStatus, Finding, Host, Report},
 };
 use anyhow::bail;
 use rocketmq_agent_domain::{language::Text, vocabulary::safe_json};

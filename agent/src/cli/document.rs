@@ -6,10 +6,10 @@ use super::{
     exit_code,
 };
 use crate::{
+    cluster::sync::{Voters, proposal},
     config::{cluster::Cluster, door, settings::Settings},
-    control::Client,
     host::{clock, machine},
-    sync::{Voters, proposal},
+    lifecycle::control::Client,
 };
 use anyhow::Context;
 use rocketmq_agent_domain::register::{

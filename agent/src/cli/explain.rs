@@ -8,7 +8,7 @@ use super::{
     status::{self, outside::Picture},
     vantage::Outside,
 };
-use crate::{config::settings::Settings, doctor::CHECKS, host::clock};
+use crate::{config::settings::Settings, host::clock, maintenance::doctor::CHECKS};
 use anyhow::{anyhow, bail};
 use rocketmq_agent_domain::{
     explain::{

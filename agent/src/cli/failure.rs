@@ -8,10 +8,10 @@ use super::{
     mistakes::{self, Format},
 };
 use crate::{
+    cluster::sync::trust::TrustError,
     config::{cluster::ClusterError, neighbours::Clash, settings::SettingsError},
     daemon::goal::{StrandedData, UnfitJava},
     host::machine::HostError,
-    sync::trust::TrustError,
 };
 use rocketmq_agent_domain::{cluster_file::problem::Listing, desired::DesiredError};
 use std::io::{self, IsTerminal};

@@ -10,9 +10,9 @@ use super::{
 };
 use crate::{
     config::{inventory::Inventory, settings::Settings},
-    control::{Client, Custody, Wish},
     converge::fencing::fences,
     host::hands,
+    lifecycle::control::{Client, Custody, Wish},
 };
 use rocketmq_agent_domain::{
     health::{

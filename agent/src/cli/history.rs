@@ -3,7 +3,7 @@
 use super::{changes, duration::ago, exit_code, language::safe, operation::Planned, overrule};
 use crate::{
     config::settings::Settings,
-    control::{Client, ClusterConfig, audit::Line},
+    lifecycle::control::{Client, ClusterConfig, audit::Line},
 };
 use anyhow::Context;
 use clap::Subcommand;
@@ -225,8 +225,8 @@ fn table(config: &ClusterConfig) -> String {
 mod tests {
     use super::*;
     use crate::{
-        control::{HostConfig, audit::Who},
-        sync::HostState,
+        cluster::sync::HostState,
+        lifecycle::control::{HostConfig, audit::Who},
     };
     use rocketmq_agent_domain::language::Language;
 

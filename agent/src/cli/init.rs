@@ -8,13 +8,12 @@ use super::{
     language::{complain, say},
 };
 use crate::{
+    cluster::sync::trust::{self, Secrets},
     config::{cluster::Cluster, inventory::Inventory, neighbours, settings::Settings},
     daemon::goal,
-    doctor,
     host::{hands, machine},
+    maintenance::{doctor, setup},
     rocketmq::distribution::DistributionSource,
-    setup,
-    sync::trust::{self, Secrets},
 };
 use anyhow::bail;
 use rocketmq_agent_domain::{

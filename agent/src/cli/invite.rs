@@ -2,13 +2,13 @@
 
 use super::{exit_code, language};
 use crate::{
+    cluster::sync::trust::Secrets,
     config::{cluster::Cluster, settings::Settings},
     host::{
         clock,
         machine::{self, HostError},
     },
-    setup,
-    sync::trust::Secrets,
+    maintenance::setup,
 };
 use anyhow::{Context, bail};
 use rocketmq_agent_domain::{

@@ -2,13 +2,13 @@
 
 use super::{exit_code, init, language::say, progress::Bar, status};
 use crate::{
-    config::{cluster::Cluster, door, settings::Settings},
-    rocketmq::distribution::DistributionSource,
-    setup,
-    sync::{
+    cluster::sync::{
         Issuer,
         trust::{Secrets, Token},
     },
+    config::{cluster::Cluster, door, settings::Settings},
+    maintenance::setup,
+    rocketmq::distribution::DistributionSource,
 };
 use anyhow::{Context, bail};
 use rocketmq_agent_domain::{

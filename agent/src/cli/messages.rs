@@ -8,7 +8,7 @@ use super::{
 };
 use crate::{
     config::{inventory::Inventory, settings::Settings},
-    resend::{self, Order, Reader},
+    replicas::resend::{self, Order, Reader},
     rocketmq::{
         acl,
         remoting::{Broker, StoredMessage},

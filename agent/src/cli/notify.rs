@@ -3,8 +3,8 @@
 use super::{exit_code, language::say};
 use crate::{
     config::{notify, settings::Settings},
-    control::{Client, ControlError},
-    notify::{Test, test_without_agent},
+    lifecycle::control::{Client, ControlError},
+    monitoring::notify::{Test, test_without_agent},
 };
 use anyhow::bail;
 use std::process::ExitCode;

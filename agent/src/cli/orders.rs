@@ -8,13 +8,15 @@ use super::{
     question::asked,
 };
 use crate::{
-    admission::Admission,
     config::{inventory::Inventory, settings::Settings},
-    control::{
-        Applied, Client, Decide, Decision, Ordered, Progress, Wanted,
-        audit::{Audit, Line, Who},
+    lifecycle::{
+        control::{
+            Applied, Client, Decide, Decision, Ordered, Progress, Wanted,
+            audit::{Audit, Line, Who},
+        },
+        rollout::ByHand,
     },
-    rollout::ByHand,
+    replicas::admission::Admission,
 };
 use anyhow::Context;
 use rocketmq_agent_domain::{

@@ -7,9 +7,9 @@ use super::{
     operation::{Committed, Planned},
 };
 use crate::{
+    cluster::sync::{AddressBook, Voters, held_by},
     config::settings::Settings,
-    control::{Apply, Overrule},
-    sync::{AddressBook, Voters, held_by},
+    lifecycle::control::{Apply, Overrule},
 };
 use anyhow::Context;
 use rocketmq_agent_domain::{

@@ -6,9 +6,11 @@ use crate::{
     converge::fencing::fences::{HostFences, Running},
     daemon::goal,
     host::{accounts, untrusted::paths},
-    reconcile::{Installer, observe, with_adopted},
+    lifecycle::{
+        reconcile::{Installer, observe, with_adopted},
+        rollout::recorded_holds,
+    },
     rocketmq::{acl, declared::Compared, masters, remoting::Broker},
-    rollout::recorded_holds,
     supervise::embedded,
 };
 use rocketmq_agent_domain::{

@@ -1,7 +1,7 @@
 //! `host can-reboot` for patch tools, and `await-drain`, which systemd runs at a shutdown.
 
 use super::{exit_code, language::say, status};
-use crate::{config::settings::Settings, control::Client, supervise::systemd};
+use crate::{config::settings::Settings, lifecycle::control::Client, supervise::systemd};
 use rocketmq_agent_domain::{health::reboot, language::Text, vocabulary::Role, vocabulary::Span};
 use std::{
     path::PathBuf,

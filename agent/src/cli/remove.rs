@@ -2,13 +2,15 @@
 
 use super::{exit_code, language};
 use crate::{
+    cluster::{
+        peers::Peers,
+        sync::{AddressBook, RemoteReports},
+    },
     config::{inventory::Inventory, settings::Settings},
-    control::Leave,
     host::{accounts, procfs},
-    peers::Peers,
-    remove::{self, AgentState, Known, Remains},
+    lifecycle::control::Leave,
+    maintenance::remove::{self, AgentState, Known, Remains},
     supervise::{self, systemd},
-    sync::{AddressBook, RemoteReports},
 };
 use anyhow::{Context, bail};
 use rocketmq_agent_domain::{

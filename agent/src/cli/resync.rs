@@ -9,9 +9,9 @@ use super::{
     question::asked,
 };
 use crate::{
-    admission::{Admission, ResyncPlan},
     config::settings::Settings,
-    rollout::ByHand,
+    lifecycle::rollout::ByHand,
+    replicas::admission::{Admission, ResyncPlan},
 };
 use rocketmq_agent_domain::{
     operations::step::Edit,

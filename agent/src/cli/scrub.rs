@@ -2,11 +2,11 @@
 
 use super::{audited::Audited, exit_code, language::say, progress::Bar};
 use crate::{
+    cluster::sync::AddressBook,
     config::{inventory::Inventory, settings::Settings},
     host::accounts,
-    scrub::{Orders, Outcome, Scrubber},
+    replicas::scrub::{Orders, Outcome, Scrubber},
     store::scrub::has_log,
-    sync::AddressBook,
 };
 use anyhow::{Context, ensure};
 use rocketmq_agent_domain::{

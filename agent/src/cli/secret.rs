@@ -1,7 +1,7 @@
 //! `secret`: creates the one secret that all hosts of a cluster share.
 
 use super::{exit_code, language::say};
-use crate::{config::settings::Settings, sync::trust};
+use crate::{cluster::sync::trust, config::settings::Settings};
 use clap::Subcommand;
 use std::process::ExitCode;
 

@@ -3,10 +3,12 @@
 use super::{apply::author, exit_code, language::say, status::own_agent};
 use crate::{
     config::settings::Settings,
-    control::Collect,
-    doctor,
     host::{clock, machine, web},
-    support::{self, Archive, Dumped},
+    lifecycle::control::Collect,
+    maintenance::{
+        doctor,
+        support::{self, Archive, Dumped},
+    },
 };
 use anyhow::{Context, bail};
 use rocketmq_agent_domain::health::report::HostReport;

@@ -8,7 +8,7 @@ use super::{
 };
 use crate::{
     config::settings::Settings,
-    control::{Decision, Wish},
+    lifecycle::control::{Decision, Wish},
     rocketmq::downgrade,
 };
 use anyhow::bail;

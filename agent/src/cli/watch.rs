@@ -8,7 +8,7 @@ use super::{
 use crate::{
     config::{cluster::Cluster, settings::Settings},
     host::files,
-    setup,
+    maintenance::setup,
 };
 use anyhow::ensure;
 use rocketmq_agent_domain::{

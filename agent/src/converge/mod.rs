@@ -19,12 +19,11 @@ use self::{
     storage::{census, queues, reserve, retention},
 };
 use crate::{
+    cluster::{peers::Peers, sync::AddressBook},
     host::accounts::Account,
-    peers::Peers,
     probe::{Changed, Pids, Services},
     rocketmq::{acl, remoting::Client},
     supervise::restarts::Restarts,
-    sync::AddressBook,
     tasks::{self, table},
 };
 use rocketmq_agent_domain::{

@@ -2,12 +2,12 @@
 
 use super::{Goal, Inputs, TIMEOUT};
 use crate::{
+    cluster::sync::{LinkError, PairError},
     rocketmq::{
         masters::MastersError,
         remoting::{Broker, Client, RemotingError},
     },
     supervise::restarts::Reason,
-    sync::{LinkError, PairError},
     tasks::{self, Next, Task, table::Job},
 };
 use rocketmq_agent_domain::{

@@ -10,7 +10,7 @@ use crate::{
         claim::{self, Claim, ClaimError},
         hands,
     },
-    reconcile::Goal,
+    lifecycle::reconcile::Goal,
     supervise::{Backend, Embedded, Systemd, Timing, systemd},
 };
 use rocketmq_agent_domain::{plan, vocabulary::Cause};

@@ -1,7 +1,7 @@
 //! When the certificates that this host shows run out: its own for config sync, and those of its instances. In: settings, the
 //! launches. Out: an end for each file. A file that cannot be read has none; `doctor` says what is wrong with it.
 
-use crate::{config::settings::Settings, host::untrusted::paths, rocketmq::tls, sync::trust};
+use crate::{cluster::sync::trust, config::settings::Settings, host::untrusted::paths, rocketmq::tls};
 use rocketmq_agent_domain::{
     desired::Instance,
     rocketmq::{

@@ -2,9 +2,9 @@
 //! agree on is in force, so promotions, pauses and roll-backs stay what they are.
 
 use crate::{
-    control::{Apply, changed},
+    cluster::sync::{Ended, Handle, Plain},
     host::clock,
-    sync::{Ended, Handle, Plain},
+    lifecycle::control::{Apply, changed},
     tasks::{Next, Task},
 };
 use rocketmq_agent_domain::{

@@ -2,19 +2,20 @@
 //! and after every change.
 
 use crate::{
+    cluster::{
+        peers::{
+            Peers,
+            lookout::{Lookout, Seats},
+            reach::{self, Target},
+        },
+        sync::RemoteReports,
+    },
     config::{cluster::Cluster, settings::Settings},
     converge,
     host::hands,
-    http::ConfigView,
-    peers::{
-        Peers,
-        lookout::{Lookout, Seats},
-        reach::{self, Target},
-    },
+    lifecycle::{reconcile::Goal, rollout},
+    monitoring::http::ConfigView,
     probe::clients::{self, Clients},
-    reconcile::Goal,
-    rollout,
-    sync::RemoteReports,
 };
 use rocketmq_agent_domain::{
     cluster_file::choices::Restart,
@@ -107,7 +108,7 @@ fn rollout_goal(goal: &Goal, desired: &Arc<Desired>) -> rollout::Goal {
     let hosts_of_slaves = agents.iter().filter(|(host, _)| hosts_of_slaves.contains(&host)).cloned().collect();
     rollout::Goal {
         desired: Arc::clone(desired),
-        // An upgrade or a handover is an order to restart. A conversion restarts each broker itself.
+        // An upgrade or an adoption is an order to restart. A conversion restarts each broker itself.
         restart: match (goal.config.is_upgrading || goal.config.handover.is_some(), &cluster.placement.conversion) {
             (true, _) => Restart::Auto,
             (false, Some(_)) => Restart::Manual,

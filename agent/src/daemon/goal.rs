@@ -11,7 +11,7 @@ use crate::{
         java::{self, JavaError},
         machine::{self, HostError},
     },
-    reconcile::Goal,
+    lifecycle::reconcile::Goal,
     store::state,
 };
 use rocketmq_agent_domain::{

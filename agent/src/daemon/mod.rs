@@ -28,28 +28,33 @@ use self::{
     synced::Synced,
 };
 use crate::{
-    admission::Admission,
+    cluster::sync::{Joins, RemoteReports},
     config::{
         cluster::Applied,
         settings::{OnExit, Settings},
     },
-    control::Leave,
     converge::{self, storage::agreement},
-    events::Events,
     host::{
         accounts::{self, Account},
         claim::Claim,
         hands,
     },
-    http::{self, Heartbeat},
-    notify::Notifier,
-    operations, probe,
-    reconcile::{Channels, Goal, Reconciler},
+    lifecycle::{
+        control::Leave,
+        operations,
+        reconcile::{Channels, Goal, Reconciler},
+        rollout,
+    },
+    monitoring::{
+        events::Events,
+        http::{self, Heartbeat},
+        notify::Notifier,
+    },
+    probe,
+    replicas::{admission::Admission, scrub},
     rocketmq::distribution,
-    rollout, scrub,
     store::{copies, elected, master_tables},
     supervise::{self, Backend, Supervisor, restarts::Restarts, systemd},
-    sync::{Joins, RemoteReports},
     tasks,
 };
 use rocketmq_agent_domain::{

@@ -86,7 +86,7 @@ fn holder(port: u16) -> Option<String> {
 #[allow(clippy::unwrap_used)]
 mod tests {
     use super::*;
-    use crate::http;
+    use crate::monitoring::http;
     use std::net::TcpListener;
 
     #[tokio::test]

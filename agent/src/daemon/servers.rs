@@ -3,19 +3,25 @@
 
 use super::{follow, followers::Followers, ports::Ports, synced::Synced};
 use crate::{
+    cluster::{
+        peers::reach::Reach,
+        sync::{self, Joins, Logs, OwnReport, Plain, Shown},
+    },
     config::settings::Settings,
-    control::{self, audit::Audit},
-    events::Events,
     host::{accounts::Account, machine::HostError},
-    http::{self, Door, Heartbeat, Limits, Published},
-    notify::Notifier,
-    peers::reach::Reach,
+    lifecycle::{
+        control::{self, audit::Audit},
+        reconcile::Goal,
+        rollout::Order,
+    },
+    maintenance::support,
+    monitoring::{
+        events::Events,
+        http::{self, Door, Heartbeat, Limits, Published},
+        notify::Notifier,
+    },
     probe::Pids,
-    reconcile::Goal,
-    rollout::Order,
     supervise::restarts::Restarts,
-    support,
-    sync::{self, Joins, Logs, OwnReport, Plain, Shown},
     tasks::{self, table},
 };
 use rocketmq_agent_domain::{

@@ -3,6 +3,13 @@
 
 use super::goal;
 use crate::{
+    cluster::sync::{
+        self, AddressBook, Handle, View,
+        ledger::{GENERATIONS, Ledger},
+        proposal,
+        source::Opened,
+        trust::Keys,
+    },
     config::{
         cluster::{Applied, Cluster},
         door,
@@ -12,14 +19,7 @@ use crate::{
         claim::{self, Claim},
         files,
     },
-    reconcile::Goal,
-    sync::{
-        self, AddressBook, Handle, View,
-        ledger::{GENERATIONS, Ledger},
-        proposal,
-        source::Opened,
-        trust::Keys,
-    },
+    lifecycle::reconcile::Goal,
 };
 use rocketmq_agent_domain::{
     cluster_file::is_same_file,

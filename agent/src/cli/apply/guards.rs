@@ -4,7 +4,7 @@ use super::all_speak;
 use crate::{
     cli::{status, unread},
     config::{cluster::Cluster, settings::Settings},
-    control::Client,
+    lifecycle::control::Client,
 };
 use rocketmq_agent_domain::{
     language::Text,

@@ -2,8 +2,7 @@
 
 use crate::{
     cli::{orders, status},
-    control::Client,
-    rollout::ByHand,
+    lifecycle::{control::Client, rollout::ByHand},
 };
 use anyhow::{Context, bail};
 use rocketmq_agent_domain::{

@@ -7,9 +7,9 @@ use crate::{
         language::say,
         operation::{Committed, Planned},
     },
+    cluster::sync::proposal,
     config::{cluster::Cluster, settings::Settings},
     daemon::goal,
-    sync::proposal,
 };
 use anyhow::Context;
 use rocketmq_agent_domain::{

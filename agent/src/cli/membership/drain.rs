@@ -10,7 +10,7 @@ use crate::{
     },
     config::settings::Settings,
     host::clock,
-    operations::undrain,
+    lifecycle::operations::undrain,
     rocketmq::unread,
 };
 use anyhow::bail;

@@ -9,7 +9,7 @@ use crate::{
         language::say,
         operation::{Committed, Planned, Verdict},
     },
-    control::Apply,
+    lifecycle::control::Apply,
 };
 use anyhow::{Context, bail};
 use rocketmq_agent_domain::{

@@ -10,7 +10,7 @@ use crate::{
         operation::{Committed, Planned, Verdict},
         question::typed,
     },
-    sync::proposal,
+    cluster::sync::proposal,
 };
 use rocketmq_agent_domain::{
     health::{cluster::ClusterReport, report::InstanceReport},

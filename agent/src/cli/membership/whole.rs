@@ -11,8 +11,10 @@ use crate::{
         question::typed,
     },
     config::settings::Settings,
-    control::{Client, Leave},
-    rollout::ByHand,
+    lifecycle::{
+        control::{Client, Leave},
+        rollout::ByHand,
+    },
 };
 use anyhow::bail;
 use futures_util::future::join_all;

@@ -8,10 +8,10 @@ use crate::{
         question::asked,
         status,
     },
+    cluster::sync::{Voters, proposal},
     config::{cluster::Cluster, settings::Settings},
-    control::{Apply, Client, ClusterConfig, Held, HostConfig},
     host::clock,
-    sync::{Voters, proposal},
+    lifecycle::control::{Apply, Client, ClusterConfig, Held, HostConfig},
 };
 use anyhow::{Context, bail};
 use rocketmq_agent_domain::{

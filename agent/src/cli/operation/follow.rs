@@ -3,7 +3,7 @@
 use super::{Committed, Planned};
 use crate::{
     cli::{exit_code, language::say},
-    control::Held,
+    lifecycle::control::Held,
 };
 use anyhow::bail;
 use rocketmq_agent_domain::{

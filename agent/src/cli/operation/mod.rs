@@ -13,7 +13,7 @@ use super::{
     language::say,
     status,
 };
-use crate::{config::settings::Settings, control::Client, rocketmq::downgrade};
+use crate::{config::settings::Settings, lifecycle::control::Client, rocketmq::downgrade};
 use anyhow::{Context, bail};
 use rocketmq_agent_domain::{
     health::report::{OperationReport, in_words},

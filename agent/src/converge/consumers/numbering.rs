@@ -2,10 +2,10 @@
 //! queue hold offsets of other messages, and would skip the master's.
 
 use crate::{
+    cluster::sync::RemoteLog,
     converge::{Goal, Jvm, ProcessTask},
     host::clock,
     store::{commit_log::LocalLog, offsets, rewind},
-    sync::RemoteLog,
     tasks::Next,
 };
 use rocketmq_agent_domain::{

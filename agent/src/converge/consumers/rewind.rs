@@ -2,11 +2,11 @@
 
 use super::resets::{self, AT_ONCE, PendingResets};
 use crate::{
+    cluster::sync::RemoteLog,
     converge::{Goal, Jvm, ProcessTask, fencing::lease, has_controllers},
     host::clock,
     rocketmq::remoting::Broker,
     store::{commit_log::LocalLog, rewind},
-    sync::RemoteLog,
     tasks::Next,
 };
 use futures_util::{StreamExt, stream};

@@ -2,9 +2,10 @@
 
 use super::TIMEOUT;
 use crate::{
+    cluster::sync::dispatched,
     converge::{Goal, Jvm, ProcessTask},
     host::{clock, unprivileged},
-    resend::Entry,
+    replicas::resend::Entry,
     rocketmq::{
         masters::{self, Metadata},
         remoting::TopicConfig,
@@ -14,7 +15,6 @@ use crate::{
         first_topics,
         queues::{self, Queue},
     },
-    sync::dispatched,
     tasks::Next,
 };
 use rocketmq_agent_domain::{

@@ -3,8 +3,8 @@
 //! there has just answered. It sends UNREGISTER_BROKER once per silence. The rules are in `rocketmq_agent_domain::health::lost_host`.
 
 use crate::{
+    cluster::peers::reach::{self, PortState, Reached, Target, dial},
     converge::{Goal, Inputs, TIMEOUT},
-    peers::reach::{self, PortState, Reached, Target, dial},
     probe::Services,
     rocketmq::remoting::{Client, ClusterInfo, NameServer},
     tasks::{Next, Task},

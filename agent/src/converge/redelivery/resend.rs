@@ -3,7 +3,7 @@
 
 use crate::{
     converge::Inputs,
-    resend::{self, Order},
+    replicas::resend::{self, Order},
     rocketmq::{
         acl, masters,
         remoting::{Broker, Client},

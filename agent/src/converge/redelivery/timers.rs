@@ -1,9 +1,9 @@
-//! Gives a member that has become the master the long timers that its wheel has lost ([`crate::resend::orphans`]).
+//! Gives a member that has become the master the long timers that its wheel has lost ([`crate::replicas::resend::orphans`]).
 
 use crate::{
     converge::{Goal, Jvm, ProcessTask},
     host::clock,
-    resend::orphans,
+    replicas::resend::orphans,
     rocketmq::{backlog::TIMER, heir::roll_window, remoting::Broker},
     store::state::StoreError,
     tasks::Next,

@@ -8,6 +8,7 @@
 mod branch;
 
 use crate::{
+    cluster::sync::{AddressBook, PairError, RemoteLog},
     host::{accounts::Account, clock, hands},
     probe::{Service, Services},
     store::{
@@ -17,7 +18,6 @@ use crate::{
         mark,
     },
     supervise::was_started,
-    sync::{AddressBook, PairError, RemoteLog},
     tasks::{self, Next, Task, table},
 };
 use rocketmq_agent_domain::{

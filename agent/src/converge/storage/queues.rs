@@ -2,11 +2,11 @@
 //! difference becomes a warning, and a request for a restart.
 
 use crate::{
+    cluster::sync::{RemoteLog, dispatched},
     converge::{Goal, Jvm, ProcessTask, metadata::master_of},
     rocketmq::remoting::{Broker, RemotingError},
     store::{commit_log::LocalLog, queues},
     supervise::restarts::Reason,
-    sync::{RemoteLog, dispatched},
     tasks::Next,
 };
 use rocketmq_agent_domain::{

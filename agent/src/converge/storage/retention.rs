@@ -2,10 +2,10 @@
 //! admission begins a new copy. The files of a copy get their age back once the master has deleted its own.
 
 use crate::{
+    cluster::sync::RemoteLog,
     converge::{Goal, Jvm, ProcessTask},
     store::{commit_log::LocalLog, room::lacks_room},
     supervise::restarts::Reason,
-    sync::RemoteLog,
     tasks::Next,
 };
 use rocketmq_agent_domain::{admission::running::has_gap, desired::Instance, vocabulary::Role};

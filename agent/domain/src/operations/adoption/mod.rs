@@ -1,11 +1,11 @@
 //! Takes over processes that people have started, and gives them back. To the roll-out both are pending restarts, so it
-//! drains and orders them. Each host changes the owner between the stop and the start ([`handover`]).
+//! drains and orders them. Each host changes the owner between the stop and the start ([`transfer`]).
 
-pub mod handover;
 pub mod options;
 mod predecessor;
 #[cfg(test)]
 mod tests;
+pub mod transfer;
 
 pub use predecessor::{Predecessor, Starter};
 

@@ -2,8 +2,8 @@
 
 use super::{
     Predecessor,
-    handover::{Action, Facts, Stage, step},
     options::carried,
+    transfer::{Action, Facts, Stage, step},
 };
 use crate::{
     observed::process::ProcessState,

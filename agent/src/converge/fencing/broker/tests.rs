@@ -3,8 +3,8 @@
 
 use super::*;
 use crate::{
+    cluster::peers::Peers,
     converge::{Inputs, fencing::fences::HostFences},
-    peers::Peers,
     rocketmq::remoting::{
         Client, RemotingCommand,
         scripted_peer::{ScriptedPeer, answer_to},

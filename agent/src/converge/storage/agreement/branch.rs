@@ -2,12 +2,12 @@
 //! and its admission sets that tail aside.
 
 use crate::{
+    cluster::sync::RemoteLog,
     store::{
         branches,
         commit_log::{LocalLog, Pair, Side, fork},
         mark,
     },
-    sync::RemoteLog,
 };
 use rocketmq_agent_domain::{
     admission::running::{BranchStep, open_branch},

@@ -1,0 +1,92 @@
+//! Restarts a slave whose queues differ from its master's, so that its admission repairs them. The restart is a turn of
+//! the roll-out. The order never waits at the gate, because it would keep a person's order out,
+//! and could outlast its reason.
+
+use crate::{
+    lifecycle::rollout::{ByHand, Order, Progress, Wanted},
+    replicas::admission::Admission,
+    supervise::restarts::{Reason, Restarts},
+    tasks::{Next, Task},
+};
+use rocketmq_agent_domain::{
+    admission::queue_repair::may_restart,
+    health::{
+        report::HostReport,
+        turn::{Phase, Verb},
+    },
+    vocabulary::{Cause, InstanceName, Role},
+};
+use std::{
+    collections::BTreeMap,
+    sync::Arc,
+    time::{Duration, Instant},
+};
+use tokio::sync::{mpsc, watch};
+use tracing::info;
+
+/// The pause after the gate has refused.
+const PAUSE: Duration = Duration::from_secs(15);
+
+pub(super) struct Repairs {
+    pub restarts: Arc<Restarts>,
+    pub orders: mpsc::Sender<Order>,
+    pub admission: Arc<Admission>,
+    pub reports: watch::Receiver<Option<Arc<HostReport>>>,
+    /// Why and when each instance was last restarted.
+    pub history: BTreeMap<InstanceName, (Cause, Instant)>,
+}
+
+impl Task for Repairs {
+    async fn pass(&mut self) -> anyhow::Result<Next> {
+        let report = self.reports.borrow().clone();
+        let runs = |pid| report.iter().flat_map(|it| &it.instances).any(|it| it.pid == pid && it.role == Role::Slave);
+        // The next comparison repeats the other requests.
+        let due = self.restarts.turns.take().into_iter().filter(|it| runs(it.pid)).find_map(|it| {
+            let Reason::QueuesDiffer(cause) = it.reason else { return None };
+            let last = self.history.get(&it.instance).map(|(last, at)| (last, at.elapsed()));
+            may_restart(&cause, last).then_some((it.instance, cause))
+        });
+        let Some((name, cause)) = due else { return Ok(Next::Event) };
+        self.admission.revoke(&name)?;
+        if restart(&self.orders, &name, self.reports.clone()).await {
+            info!(instance = %name, "{name} was restarted to repair its queues: {}", cause.what);
+            self.history.insert(name, (cause, Instant::now()));
+        }
+        Ok(Next::After(PAUSE))
+    }
+
+    async fn event(&mut self) -> Option<()> {
+        self.restarts.turns.changed().await;
+        Some(())
+    }
+}
+
+/// Returns whether the roll-out has restarted an instance.
+async fn restart(
+    orders: &mpsc::Sender<Order>,
+    name: &InstanceName,
+    mut reports: watch::Receiver<Option<Arc<HostReport>>>,
+) -> bool {
+    let wanted = Wanted { instance: name.clone(), verb: ByHand::Restart, now: false, wait: false, to: None };
+    let (progress, mut told) = mpsc::unbounded_channel();
+    // The roll-out ends only with the agent.
+    let _ = orders.send(Order { wanted, progress }).await;
+    let is_done = async {
+        while let Some(progress) = told.recv().await {
+            if matches!(progress, Progress::Done(_)) {
+                return true;
+            }
+        }
+        false
+    };
+    let waits = |report: &Option<Arc<HostReport>>| {
+        let own = report.iter().flat_map(|it| &it.instances).find(|it| it.instance == *name);
+        own.and_then(|it| it.rollout.as_ref()).is_some_and(|it| (it.verb, it.phase) == (Verb::Restart, Phase::Waits))
+    };
+    // The roll-out drops a waiting order with its receiver.
+    tokio::select! {
+        biased;
+        is_done = is_done => is_done,
+        _ = reports.wait_for(waits) => false,
+    }
+}

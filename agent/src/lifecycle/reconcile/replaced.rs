@@ -1,0 +1,72 @@
+//! Stops brokers that no longer have their place.
+//!
+//! If the newest committed document gives a broker's place to another host, the broker is stopped and loses its permit.
+//! Nothing starts it again, not even a boot, because two masters of one group would divide its messages. The NameServer
+//! of a host that has left stops too. Any other instance that left the cluster file keeps running.
+//!
+//! If a group has had another master since a broker was started, the broker is stopped at once. It starts again when
+//! its store has been compared.
+
+use super::{Goal, Processes, Reconciler};
+use crate::{store::mark, supervise::Supervisor};
+use rocketmq_agent_domain::{
+    admission::seat,
+    observed::process::ProcessState,
+    vocabulary::{Cause, Fact, InstanceName},
+};
+use std::collections::BTreeMap;
+use tracing::warn;
+
+/// Returns the instances of this host that other hosts have taken over, each with the cause. This host may be unable to
+/// work from the document, because it is not in it.
+pub(super) fn replaced(goal: &Goal, processes: &Processes) -> BTreeMap<InstanceName, Cause> {
+    let Some(held) = &goal.held else { return BTreeMap::new() };
+    let own = goal.desired.instances.iter().map(|instance| &instance.launch.instance);
+    let names = own.chain(processes.keys());
+    let brokers = names.filter_map(|name| Some((name.clone(), seat::replaced(held, &goal.desired.host, name)?)));
+    let namesrv = seat::replaced_namesrv(held, &goal.cluster.placement, &goal.desired.host);
+    brokers.chain(namesrv.map(|cause| (InstanceName::namesrv(), cause))).collect()
+}
+
+impl<S: Supervisor> Reconciler<S> {
+    pub(super) async fn stop_replaced(&self, replaced: &BTreeMap<InstanceName, Cause>, processes: &Processes) {
+        for (name, cause) in replaced {
+            let runs_or_starts = matches!(
+                processes.get(name),
+                Some(Fact::Known(ProcessState::Running { .. } | ProcessState::Stopped { backing_off: true, .. }))
+            );
+            if !runs_or_starts || self.adoptions.is_foreign(name) {
+                continue;
+            }
+            warn!(instance = %name, "{name}: stopped: {}", cause.what);
+            let failed = |error: anyhow::Error| warn!(instance = %name, "{name}: {error:#}");
+            // Hold it first, so that nothing starts it again if the agent dies meanwhile. A NameServer has no permit.
+            if *name != InstanceName::namesrv() {
+                self.admission.hold(name, cause, None).unwrap_or_else(failed);
+            }
+            self.supervisor.retire(name).await.unwrap_or_else(|error| failed(error.into()));
+            self.supervisor.stop(name).await.unwrap_or_else(|error| failed(error.into()));
+        }
+    }
+
+    /// Stops the brokers that run on a store of an earlier timeline than their group's. Stopped ones lose their permit.
+    pub(super) async fn stop_superseded(&self, goal: &Goal, processes: &Processes) {
+        for instance in &goal.desired.instances {
+            let name = &instance.launch.instance;
+            let Some(timeline) = instance.broker.as_ref().and_then(|broker| broker.timeline.as_ref()) else { continue };
+            let runs = matches!(processes.get(name), Some(Fact::Known(ProcessState::Running { .. })));
+            // The permit is read first: admission writes a new one only after the mark.
+            let may_run = runs || self.admission.permit(name).is_some();
+            // An unreadable mark is no reason to stop anything.
+            if !may_run || mark::timeline(&instance.launch).is_ok_and(|own| own >= timeline.number) {
+                continue;
+            }
+            let failed = |error: anyhow::Error| warn!(instance = %name, "{name}: {error:#}");
+            self.admission.revoke(name).unwrap_or_else(|error| failed(error.into()));
+            if runs {
+                warn!(instance = %name, "{name}: stopped: the store on {} has its group's next master", timeline.from);
+                self.supervisor.stop(name).await.unwrap_or_else(|error| failed(error.into()));
+            }
+        }
+    }
+}

@@ -1,0 +1,66 @@
+//! Gives a stopped member those queues of its master that differ from its own.
+
+use super::seeker::Seeker;
+use crate::{
+    cluster::sync::RemoteLog,
+    host::clock,
+    store::{delivered, queues::Replacement},
+};
+use anyhow::bail;
+use rocketmq_agent_domain::{
+    admission::queues::are_plain,
+    health::report::in_words,
+    vocabulary::{HostName, Role, Timestamp},
+};
+use std::collections::BTreeSet;
+use tracing::info;
+
+/// The default of `mappedFileSizeConsumeQueue` (4.5-5.5.0).
+const FILE_SIZE: u64 = 6_000_000;
+
+impl Seeker<'_> {
+    pub(super) async fn repair_queues(&self, master: &HostName, end: u64, is_resync: bool) -> anyhow::Result<()> {
+        let Some(config) = self.facts.instance.broker.as_ref().map(|it| &it.config).filter(|it| are_plain(it)) else {
+            return Ok(());
+        };
+        let (name, store, master) = (self.name(), &self.store.root, self.log_on(master)?);
+        let Some(mut found) = master.compare_queues(&self.log, store, end).await? else { return Ok(()) };
+        // With controllers, the queues end at the last confirmed message.
+        let may_lag = self.launch.role == Role::Member || self.in_store(|store| store.abort().exists())?;
+        found.differences.retain(|it| is_resync || it.needs_repair(may_lag));
+        // The offsets go first: once the queues agree, nothing shows that they belong to others.
+        let topics: BTreeSet<&str> =
+            found.differences.iter().filter(|it| it.own.offsets.end > 0).map(|it| it.topic.as_str()).collect();
+        if !topics.is_empty() {
+            delivered::replace(store, self.admission.account, &topics, &found.tables.offsets)?;
+        }
+        let file_size = config.get("mappedFileSizeConsumeQueue").and_then(|it| it.parse().ok()).unwrap_or(FILE_SIZE);
+        let now = clock::now();
+        for difference in found.differences {
+            let (topic, queue) = (&difference.topic, difference.queue);
+            let (own, theirs) = (&difference.own.offsets, &difference.master.offsets);
+            info!(instance = %name, "{name}: takes queue {queue} of {topic} from its master: offsets {theirs:?} instead of {own:?}");
+            self.replace_queue(master, Replacement { store: store.clone(), difference, file_size }, now).await?;
+        }
+        Ok(())
+    }
+
+    async fn replace_queue(&self, master: &RemoteLog, work: Replacement, now: Timestamp) -> anyhow::Result<()> {
+        self.in_store(|_| work.begin())??;
+        let mut next = 0;
+        while next < work.difference.master.offsets.end {
+            let (offsets, entries) = master.entries(&work.difference, next).await?;
+            self.in_store(|_| work.append(offsets.start, &entries))??;
+            next = offsets.end;
+        }
+        let (hidden, work) = self.log.with(move |log| Ok((work.hidden(log)?, work))).await?;
+        if !hidden.ranges.is_empty() {
+            // One copy is set aside, and one comes back through the master.
+            if let Some(cause) = self.lacks_room(hidden.ranges.iter().map(|it| 2 * (it.end - it.start)).sum()) {
+                bail!(in_words(&cause));
+            }
+            self.copy_out(hidden, true).await?;
+        }
+        Ok(self.log.with(move |_| work.finish(now)).await?)
+    }
+}
