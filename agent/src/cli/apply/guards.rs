@@ -31,7 +31,7 @@ pub(super) async fn check(
     if next.topology.named_groups.iter().any(|group| !group.topics_from.is_empty()) {
         all_speak(&asked, Protocol::FENCES)?;
     }
-    let has_key = |key| next.text.contains(key) && !held.text().contains(key);
+    let has_key = |key| sets(&next.text, key) && !sets(held.text(), key);
     if ["alone_on_4x", "after_updates"].into_iter().any(has_key) {
         all_speak(&asked, Protocol::REBOOTS)?;
     }
@@ -67,4 +67,18 @@ async fn check_copies(
     keeps_who_hands_over(before, after, serves)?;
     let with_tail = before.leaving(after).filter(|it| tails::has(it, before, &report));
     Ok(with_tail.map(|seat| tails::warning(&seat.host, &seat.group)).collect())
+}
+
+/// Returns whether a section of a cluster file has a key. A comment does not count.
+fn sets(file: &str, key: &str) -> bool {
+    file.parse::<toml::Table>().map_or(file.contains(key), |all| all.values().any(|section| section.get(key).is_some()))
+}
+
+#[cfg(test)]
+mod tests {
+    #[test]
+    fn a_key_in_a_comment_is_not_set() {
+        let files = ["[broker]\n# alone_on_4x = true", "[broker]\nalone_on_4x = true", "broker.alone_on_4x = true"];
+        assert_eq!(files.map(|it| super::sets(it, "alone_on_4x")), [false, true, true]);
+    }
 }
