@@ -6,7 +6,7 @@ use rocketmq_agent::{
     cluster::sync::ledger::{GENERATIONS, Ledger},
     config::{cluster::Applied, inventory::Inventory, settings::Settings},
     host::hands,
-    lifecycle::control::audit::Audit,
+    lifecycle::{adoption, control::audit::Audit},
     monitoring::events::{Events, Trends},
     replicas::admission::Admission,
     supervise::{self, process},
@@ -19,16 +19,14 @@ use rocketmq_agent_domain::{
     },
     explain::notice::NotifiedState,
     health::report::Event,
-    language::{Text, in_both},
+    language::in_both,
     observed::StoreMark,
-    operations::adoption::{Predecessor, transfer::Stage},
-    register::document::intent::Course,
     resend::Deliveries,
     rollout::Record,
     scrub,
     vocabulary::{Cause, Timestamp},
 };
-use serde::{Deserialize, Serialize, de::DeserializeOwned};
+use serde::{Serialize, de::DeserializeOwned};
 use serde_json::Value;
 use std::{
     collections::{BTreeMap, BTreeSet},
@@ -157,26 +155,13 @@ fn note(kind: &str, text: &str) -> Value {
     }
 }
 
-/// The agent's record of an adopted process is private. This has its fields.
-#[derive(Serialize, Deserialize)]
-struct Adoption {
-    stage: Stage,
-    course: Option<Course>,
-    identity: process::Identity,
-    process: Predecessor,
-    conf: Option<Vec<u8>>,
-    trees: Vec<std::path::PathBuf>,
-    terms: BTreeMap<String, String>,
-    failure: Option<Text>,
-}
-
 /// Opens a file of a booted host. Returns its kind.
 fn open_of_host(path: &Path) -> String {
     let (folder, stem) = (path.parent().unwrap(), path.file_stem().unwrap().to_str().unwrap());
     let text = fs::read_to_string(path).unwrap();
     let (kind, read) = match (folder.file_name().unwrap().to_str().unwrap(), stem) {
         ("notes", _) => (stem, note(stem, &text)),
-        ("handovers", _) => ("adoption", reread::<Adoption>(&text)),
+        ("handovers", _) => ("adoption", reread::<adoption::record::Record>(&text)),
         ("ledger", "vote") => return vote(folder.parent().unwrap(), &text),
         ("ledger", _) => return document(folder.parent().unwrap(), stem, &text),
         (_, "hands-off") => {

@@ -3,7 +3,7 @@
 
 mod estate;
 mod process;
-mod record;
+pub mod record;
 mod starter;
 mod steps;
 pub mod survey;

@@ -20,7 +20,7 @@ use std::{
 };
 
 #[derive(Debug, Clone, Serialize, Deserialize)]
-pub(super) struct Record {
+pub struct Record {
     pub stage: Stage,
     pub course: Option<Course>,
     pub identity: Identity,
