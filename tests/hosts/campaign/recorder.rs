@@ -42,7 +42,10 @@ impl Tape {
         self.note(&format!("STATUS {host} {verdict}"));
         for it in brokers(report, host) {
             let (group, ids) = (it["instance"].as_str().unwrap(), ids(it).collect::<Vec<_>>().join(" "));
-            self.note(&format!("MEMBER {host} {address} {group} {} {ids}", it["timeline"]));
+            // A master reports no timeline before its group's first promotion.
+            let is_placed = it["role"] == "master" && report["mode"].as_str().is_some_and(|it| it.starts_with("2m-2s"));
+            let timeline = Value::from(it["timeline"].as_u64().or(is_placed.then_some(1)));
+            self.note(&format!("MEMBER {host} {address} {group} {timeline} {ids}"));
             if let Some(end) = end_of_master(it) {
                 self.note(&format!("MASTER {host} {group} {end}"));
             }
