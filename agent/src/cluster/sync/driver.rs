@@ -154,7 +154,8 @@ impl Driver {
                     if effects.iter().any(|effect| matches!(effect, Effect::Store(_))) {
                         self.learned = learns.then(Instant::now);
                     }
-                    let answers = self.perform(effects, Some(&from)).await;
+                    // A message that was itself an answer has nobody who waits for more.
+                    let answers = self.perform(effects, answer.is_some().then_some(&from)).await;
                     if let Some(answer) = answer {
                         // The caller may have stopped waiting.
                         let _ = answer.send(answers);
