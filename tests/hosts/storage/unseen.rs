@@ -2,7 +2,7 @@
 
 use crate::{
     aged::past::{GROUP, create, delivers, is_acknowledged, send},
-    commit_logs::{Log, all_logs_agree},
+    commit_logs::{Log, logs_agree},
     lab::Lab,
     members::member,
     operations::ok,
@@ -49,7 +49,7 @@ pub fn a_tail_on_a_disk_that_mounts_late_is_delivered_again(lab: &mut Lab) {
     });
     lab.until_ready();
     lab.receive_all("Tail", "TailReader", &[early, tail, later].concat());
-    all_logs_agree(lab);
+    logs_agree(lab, GROUP, ["vm1", "vm2"]);
 }
 
 pub fn a_slave_keeps_a_queue_whose_folder_its_master_has_lost(lab: &mut Lab) {
