@@ -36,7 +36,8 @@ impl Master {
             clock: Timestamp(second * 1000),
             role: self.role,
             has_controllers: self.role == Role::Member,
-            report: Some((Role::Master, true)),
+            // The report of a member that was elected just now is older than that.
+            report: Some((if self.role == Role::Member { Role::Slave } else { Role::Master }, true)),
             method: Some(Method::AtNextPull),
             log: Some(0..900),
         };
