@@ -13,6 +13,7 @@ mod clients;
 mod config_sync;
 mod custody;
 mod elections;
+mod healthy;
 mod life;
 mod longer;
 mod moves;
@@ -109,6 +110,7 @@ fn bench() -> Vec<Suite<Lab>> {
             ],
         },
         two_faults::bench(),
+        healthy::bench(),
         two_faults::suite!("queue-costs", sizes::lab(), sizes::the_comparison_of_queues),
         two_faults::suite!("sizes", sizes::lab(), sizes::a_small_store_and_a_large_one),
         two_faults::suite!(
@@ -126,6 +128,7 @@ fn more() -> Vec<Suite<Lab>> {
         aged::suites,
         aged::of_copies,
         aged::of_timers,
+        healthy::suites,
         life::suites,
         patching::suites,
         custody::suites,
@@ -181,6 +184,7 @@ fn main() -> ExitCode {
         "bench",
         "in-sync",
         "sends",
+        "costs",
         "sizes",
         "queue-costs",
         "paces",

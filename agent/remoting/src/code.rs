@@ -48,10 +48,14 @@ pub enum RequestCode {
     GetAllSubscriptionGroupConfig = 201,
     /// Lists the connections of a consumer group (broker).
     GetConsumerConnectionList = 203,
+    /// Deletes a consumer group, with its offsets if the request says so (broker).
+    DeleteSubscriptionGroup = 207,
     /// Reads a consumer group's offsets, and the ends of their queues (broker).
     GetConsumeStats = 208,
     /// Deletes a topic and its queues (broker).
     DeleteTopicInBroker = 215,
+    /// Lists the topics that a broker has made for itself (broker).
+    GetSystemTopicListFromBroker = 305,
     /// Deletes the route of a topic (NameServer).
     DeleteTopicInNamesrv = 216,
     /// Reads one namespace of a NameServer's KV configuration.
@@ -121,6 +125,7 @@ impl RequestCode {
                 | Self::GetBrokerClusterInfo
                 | Self::GetAllSubscriptionGroupConfig
                 | Self::GetConsumerConnectionList
+                | Self::GetSystemTopicListFromBroker
                 | Self::GetConsumeStats
                 | Self::GetKvListByNamespace
                 | Self::GetNamesrvConfig
@@ -161,6 +166,8 @@ impl RequestCode {
             Self::UpdateAndCreateSubscriptionGroup => "UPDATE_AND_CREATE_SUBSCRIPTIONGROUP",
             Self::GetAllSubscriptionGroupConfig => "GET_ALL_SUBSCRIPTIONGROUP_CONFIG",
             Self::GetConsumerConnectionList => "GET_CONSUMER_CONNECTION_LIST",
+            Self::DeleteSubscriptionGroup => "DELETE_SUBSCRIPTIONGROUP",
+            Self::GetSystemTopicListFromBroker => "GET_SYSTEM_TOPIC_LIST_FROM_BROKER",
             Self::GetConsumeStats => "GET_CONSUME_STATS",
             Self::DeleteTopicInBroker => "DELETE_TOPIC_IN_BROKER",
             Self::DeleteTopicInNamesrv => "DELETE_TOPIC_IN_NAMESRV",

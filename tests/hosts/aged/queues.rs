@@ -24,7 +24,7 @@ pub(super) fn switch_over(lab: &Lab) {
     }
 }
 
-pub(super) fn upgrade(lab: &Lab) {
+pub fn upgrade(lab: &Lab) {
     for vm in &lab.vms {
         vm.copy_in(&package(), "root/rocketmq-agent.deb");
         vm.ok(&["dpkg", "-i", "/root/rocketmq-agent.deb"]);

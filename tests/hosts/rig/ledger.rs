@@ -21,6 +21,13 @@ pub struct Ledger {
     /// The number of all deliveries, with retries.
     pub deliveries: usize,
     duplicates: usize,
+    /// The number of the last acknowledged ordered message.
+    pub last_ordered: Option<u64>,
+    /// For each workload's prefix and each queue: the highest number that the orderly consumer has got.
+    pub sorted: BTreeMap<(String, String), u64>,
+    sorted_bodies: HashSet<String>,
+    /// Bodies that it got for the first time after a later one of their queue.
+    pub unsorted: Vec<String>,
     /// The result of the last command.
     pub answer: Option<Result<(), String>>,
 }
@@ -51,8 +58,16 @@ impl Ledger {
     pub fn record(&mut self, line: &str) {
         let mut words = line.splitn(4, ' ');
         let [_, event, body, rest] = [(); 4].map(|()| words.next().unwrap_or_default());
+        let number: Option<u64> = body.rsplit('-').next().and_then(|it| it.parse().ok());
         match event {
+            "SORTED" if self.sorted_bodies.insert(body.to_owned()) => {
+                let place = (body.rsplitn(3, '-').last().unwrap_or_default().to_owned(), rest.to_owned());
+                let (newest, number) = (self.sorted.entry(place).or_default(), number.unwrap_or_default());
+                self.unsorted.extend((number < *newest).then(|| body.to_owned()));
+                *newest = number.max(*newest);
+            }
             "OK" => {
+                self.last_ordered = number.filter(|_| kind(body) == "ordered").or(self.last_ordered);
                 // A transaction that is rolled back promises no delivery.
                 self.acknowledged.extend((kind(body) != "rollback").then(|| body.to_owned()));
                 let group = rest.split(' ').next().unwrap_or_default();

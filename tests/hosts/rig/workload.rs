@@ -112,6 +112,16 @@ impl Workload {
         self.judge(lab, |verdict| verdict.skipped.is_empty())
     }
 
+    /// Waits until the orderly consumer has the last ordered message, and checks the order within each queue.
+    pub fn until_all_is_sorted(&mut self) {
+        let (last, prefix) = (self.ledger().last_ordered, self.prefix.clone());
+        poll(LONG, "the orderly consumer keeps up", || {
+            let newest = self.ledger().sorted.iter().filter(|(place, _)| place.0 == prefix).map(|it| *it.1).max();
+            if newest >= last { Ok(()) } else { Err(format!("it has {newest:?} of {last:?}")) }
+        });
+        assert_eq!(self.ledger.unsorted, Vec::<String>::new(), "these came after a later message of their queue");
+    }
+
     fn judge(&mut self, lab: &Lab, holds: fn(&Verdict) -> bool) -> Verdict {
         self.tell("pause");
         let (mut deliveries, mut progress, mut audited) = (0, Instant::now(), None::<Instant>);

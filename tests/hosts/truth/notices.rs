@@ -15,13 +15,19 @@ pub fn listen(lab: &Lab) {
     vm.write_secret("etc/rocketmq-agent/notify.toml", program);
 }
 
+/// Returns the new problems of all notifications so far.
+pub fn problems(lab: &Lab) -> Vec<Value> {
+    let told = std::fs::read_to_string(lab.host("vm1").path("var/lib/told/all")).unwrap_or_default();
+    let notices = serde_json::Deserializer::from_str(&told).into_iter::<Value>().map_while(Result::ok);
+    notices.flat_map(|it| it["new"].as_array().cloned().unwrap_or_default()).collect()
+}
+
 /// Waits for a new problem with this id, in which a name occurs.
 pub fn until_told(lab: &Lab, id: &str, name: &str) {
     poll(LONG, &format!("the receiver is told of {id}"), || {
-        let told = std::fs::read_to_string(lab.host("vm1").path("var/lib/told/all")).unwrap_or_default();
-        let notices = serde_json::Deserializer::from_str(&told).into_iter::<Value>().map_while(Result::ok);
-        let mut new = notices.flat_map(|it| it["new"].as_array().cloned().unwrap_or_default());
-        new.find(|it| it["id"] == id && it.to_string().contains(name)).ok_or(format!("{} bytes", told.len()))
+        let all = problems(lab);
+        let found = all.iter().find(|it| it["id"] == id && it.to_string().contains(name));
+        found.map(drop).ok_or(format!("{} other problems", all.len()))
     });
 }
 

@@ -1,0 +1,71 @@
+//! Measures what watching and a clean switchover cost, with the last release and then with this tree. For `make bench`;
+//! it asserts no time.
+
+use crate::{
+    aged::{
+        past::{GROUP, warm_up},
+        queues::upgrade,
+    },
+    bench::{cpu_seconds, everywhere, number, pids_of, processes_of, row},
+    lab::Lab,
+    operations::ok,
+};
+use std::{
+    fs,
+    time::{Duration, Instant},
+};
+
+/// The threads that answer the agents: RocketMQ's pools for requests, and Netty's. The kernel cuts their names.
+const SERVING: [&str; 7] =
+    ["AdminBroker", "ConsumerManage", "RemotingExecut", "NettyServer", "NettyNIO", "NettyEPOLL", "PullMessageThr"];
+
+/// Returns the CPU seconds of those threads in a JVM. Its other threads work whether anybody asks or not.
+fn serving_seconds(pid: u32) -> f64 {
+    let threads = fs::read_dir(format!("/proc/{pid}/task")).unwrap().flatten().map(|it| it.path());
+    let nanoseconds = threads.filter_map(|thread| {
+        let name = fs::read_to_string(thread.join("comm")).ok()?;
+        SERVING.iter().find(|it| name.starts_with(**it))?;
+        fs::read_to_string(thread.join("schedstat")).ok()?.split(' ').next()?.parse::<f64>().ok()
+    });
+    nanoseconds.sum::<f64>() / 1e9
+}
+
+/// Returns the percent of a core that vm1's agent takes, and that its JVMs take to answer requests.
+fn idle(lab: &Lab, has_agent: bool) -> [f64; 2] {
+    let pid = |unit: &str| pids_of(&processes_of(&lab.vms[0], &format!("rocketmq-{unit}")))[0];
+    let (agent, jvms) = (has_agent.then(|| pid("agent")), ["namesrv", "broker-a", "broker-b"].map(pid));
+    let used = || [agent.map_or(0.0, cpu_seconds), jvms.map(serving_seconds).iter().sum()];
+    let (before, seconds) = (used(), number("IDLE_SECONDS", 600));
+    // The measurement needs this exact time, so there is no condition to poll.
+    std::thread::sleep(Duration::from_secs(seconds.into()));
+    let after = used();
+    [0, 1].map(|at| (after[at] - before[at]) / f64::from(seconds) * 100.0)
+}
+
+fn switchover(lab: &Lab) -> f64 {
+    warm_up(lab, GROUP);
+    let began = Instant::now();
+    println!("{}", ok(&lab.vms[0], &format!("group switchover {GROUP} --yes")));
+    warm_up(lab, GROUP);
+    let took = began.elapsed().as_secs_f64();
+    lab.until_ready();
+    took
+}
+
+pub fn watching_and_a_switchover_beside_the_last_release(lab: &mut Lab) {
+    let (old_idle, old_switchover) = (idle(lab, true), switchover(lab));
+    upgrade(lab);
+    let new_switchover = switchover(lab);
+    let (own, beside) = (format!("{new_switchover:.0} s"), format!("last release {old_switchover:.0} s"));
+    row("switchover to the first SEND_OK", &own, &beside, &format!("{:.2}", new_switchover / old_switchover), "<= 0.65");
+    let (new_idle, unit) = (idle(lab, true), ["rocketmq-agent".to_owned()]);
+    everywhere(lab, &["stop"], &unit);
+    let unwatched = idle(lab, false)[1];
+    everywhere(lab, &["start"], &unit);
+    lab.until_ready();
+    let [new, old] = [new_idle, old_idle].map(|[agent, jvms]| [agent, jvms - unwatched, agent + jvms - unwatched]);
+    for (at, (what, target)) in [("the agent", ""), ("in its JVMs", ""), ("both", "<= 0.75 %")].iter().enumerate() {
+        let (own, beside) = (format!("{:.2} %", new[at]), format!("last release {:.2} %", old[at]));
+        row(&format!("idle, CPU of a core: {what}"), &own, &beside, &format!("{:.2}", new[at] / old[at]), target);
+    }
+}

@@ -1,0 +1,121 @@
+//! An administrator changes masters, and changes topics and consumer groups just before.
+
+use super::{
+    day::Day,
+    deletions::{add_reader, fill},
+};
+use crate::{
+    aged::past::{GROUP, master, slave_host},
+    lab::Lab,
+    members::never,
+    operations::ok,
+    real::{LONG, poll, until},
+    truth::application::Application,
+};
+use rocketmq_agent::rocketmq::remoting::{Broker, Perm, Request, RequestCode, TopicConfig};
+use rocketmq_agent_domain::health::fence::Fence;
+use std::time::{Duration, Instant};
+
+/// A drain takes 35 s or more. A slave copies its master's tables once a minute.
+const LAST_SECONDS: Duration = Duration::from_secs(30);
+
+/// Topics and consumer groups that are changed together. Their names end with one suffix.
+pub struct Changes(pub String);
+
+impl Changes {
+    fn name(&self, what: &str) -> String {
+        format!("{what}{}", self.0)
+    }
+
+    /// Creates them, and waits until the slave has them.
+    pub fn prepare(&self, lab: &Lab) {
+        let read = self.name("Read");
+        for topic in ["Read", "Deleted", "Closed"] {
+            fill(lab, &self.name(topic), "kept", 20);
+        }
+        lab.wait(master(lab, GROUP).create_topic(&TopicConfig::new(self.name("Shrunk"), 8))).unwrap();
+        ["Leaver", "Rewound"].iter().for_each(|group| add_reader(lab, &read, &self.name(group)));
+        let slave = lab.broker(slave_host(lab), GROUP);
+        until(LONG, "the slave has them", || {
+            self.offset(lab, &slave, "Rewound") == Some(10)
+                && lab.wait(slave.topics()).unwrap().contains_key(&self.name("Shrunk"))
+        });
+    }
+
+    fn offset(&self, lab: &Lab, broker: &Broker, group: &str) -> Option<i64> {
+        let entry = format!("{}@{}", self.name("Read"), self.name(group));
+        lab.wait(broker.consumer_offsets()).unwrap().get(&entry).map(|it| it[&0])
+    }
+
+    /// Sends the requests of `mqadmin`, whose JVM would take longer than the last seconds.
+    pub fn make(&self, lab: &Lab, broker: &Broker) {
+        lab.wait(broker.delete_queues(&self.name("Deleted"))).unwrap();
+        let closed = TopicConfig { perm: Perm(4), ..TopicConfig::new(self.name("Closed"), 1) };
+        for topic in [closed, TopicConfig::new(self.name("Shrunk"), 2)] {
+            lab.wait(broker.create_topic(&topic)).unwrap();
+        }
+        let request = Request::new(RequestCode::DeleteSubscriptionGroup).field("groupName", self.name("Leaver"));
+        let request = request.field("cleanOffset", true).field("removeOffset", true);
+        lab.wait(lab.client.call(broker.address(), request, Duration::from_secs(8))).unwrap();
+        lab.wait(broker.set_offset(&self.name("Rewound"), &self.name("Read"), 0, 3)).unwrap();
+    }
+
+    pub fn have_stayed(&self, lab: &Lab) {
+        let broker = master(lab, GROUP);
+        let (topics, groups) = (lab.wait(broker.topics()).unwrap(), lab.wait(broker.subscription_groups()).unwrap());
+        let found = ["Deleted", "Closed", "Shrunk"].map(|it| topics.get(&self.name(it)));
+        assert_eq!(found.map(|it| it.map(|it| (it.perm.0, it.read_queue_nums))), [None, Some((4, 1)), Some((6, 2))]);
+        assert_eq!(["Leaver", "Rewound"].map(|it| self.offset(lab, &broker, it)), [None, Some(3)]);
+        assert!(!groups.contains_key(&self.name("Leaver")));
+    }
+}
+
+/// Switches the master over, and makes changes in the last seconds of its drain. Returns the command's screen.
+pub fn switch_over(lab: &Lab, changes: &Changes) -> String {
+    let (host, old, heir) = (lab.master_of(GROUP), master(lab, GROUP), slave_host(lab));
+    let line = format!("rocketmq-agent group switchover {GROUP} --yes > /root/screen 2>&1");
+    let mut command = lab.vms[0].begin(&["sh", "-c", &line]);
+    until(LONG, "the drain begins", || lab.instance(host, GROUP).unwrap().fences.contains(&Fence::Restart));
+    let began = Instant::now();
+    until(LONG, "the drain is about to end", || began.elapsed() >= LAST_SECONDS);
+    changes.make(lab, &old);
+    let (status, screen) = (command.wait().unwrap(), lab.vms[0].read("root/screen"));
+    println!("{screen}");
+    assert!(status.success());
+    lab.until_ready();
+    assert_eq!(lab.master_of(GROUP), heir);
+    screen
+}
+
+pub fn a_switchover_shows_its_steps_and_keeps_the_last_changes(lab: &mut Lab) {
+    let changes = Changes(String::new());
+    changes.prepare(lab);
+    let mut day = Day::begin(lab, "switch");
+    let screen = day.switching(lab, || switch_over(lab, &changes));
+    changes.have_stayed(lab);
+    assert!(screen.contains("4 of 5: vm2 starts as master") && !screen.contains("waiting:"), "{screen}");
+    let status = ok(&lab.vms[0], "status");
+    assert!(status.contains("cluster rebalance"), "{status}");
+    day.end(lab);
+}
+
+/// The first consumer ends without acknowledgements, so the broker hands its messages out again after a minute.
+pub fn an_election_repeats_no_acknowledged_pop_message(lab: &mut Lab) {
+    let (sent, changes) = (fill(lab, "Popped", "popped", 20), Changes("Elected".to_owned()));
+    lab.receive_all("Popped", "Puller", &sent);
+    let words = format!("{} Popped Retriers", master(lab, GROUP).address());
+    let first = Application::of_class(lab, "Pop", &format!("{words} 20 unacknowledged"));
+    until(LONG, "the first consumer has all messages", || first.lines("missing=") == ["0"]);
+    let second = Application::of_class(lab, "Pop", &format!("{words} follow"));
+    changes.prepare(lab);
+    poll(LONG, "the retries arrive", || match second.lines("body ").len() {
+        20.. => Ok(()),
+        count => Err(format!("{count} of 20")),
+    });
+    switch_over(lab, &changes);
+    // A consumer needs up to 30 s for the new route, and 20 s for its next assignment.
+    let later = fill(lab, "Popped", "later", 1);
+    until(LONG, "the consumer reads from the new master", || second.lines("body ").contains(&later[0]));
+    never(Duration::from_secs(30), "an acknowledged message comes again", || second.lines("body ").len() > 21);
+    changes.have_stayed(lab);
+}
