@@ -235,7 +235,16 @@ async fn openapi_describes_exactly_the_fields_that_are_served() {
     report.instances[1].checks.queues = Some(rocketmq_agent_domain::vocabulary::Check::Passed);
     report.instances[1].rollout = Some(Turn { verb: Verb::Renew, phase: Phase::Waits, since: Timestamp(1), waits });
     let (name, waits, waits_since) = ("stop".into(), cause("id", "what", "fix"), Timestamp(1));
-    report.operations.push(OperationReport { name, author: None, asked_on: None, asked_at: None, waits, waits_since });
+    report.operations.push(OperationReport {
+        name,
+        author: None,
+        asked_on: None,
+        asked_at: None,
+        waits,
+        waits_since,
+        group: Some("broker-a".into()),
+        is_overdue: true,
+    });
     let agent = Agent::start(Some(report)).await;
     let described = agent.get("/openapi.json").await.json()["components"]["schemas"].clone();
     let mut cluster = agent.get("/v1/cluster").await.json();

@@ -57,7 +57,13 @@ pub fn watching_and_a_switchover_beside_the_last_release(lab: &mut Lab) {
     upgrade(lab);
     let new_switchover = switchover(lab);
     let (own, beside) = (format!("{new_switchover:.0} s"), format!("last release {old_switchover:.0} s"));
-    row("switchover to the first SEND_OK", &own, &beside, &format!("{:.2}", new_switchover / old_switchover), "<= 0.65");
+    row(
+        "switchover to the first SEND_OK",
+        &own,
+        &beside,
+        &format!("{:.2}", new_switchover / old_switchover),
+        "<= 0.65",
+    );
     let (new_idle, unit) = (idle(lab, true), ["rocketmq-agent".to_owned()]);
     everywhere(lab, &["stop"], &unit);
     let unwatched = idle(lab, false)[1];

@@ -13,6 +13,7 @@ pub mod meaning;
 pub mod mixed;
 pub mod notice;
 pub mod outside;
+pub mod planned;
 mod promotion;
 mod silent_host;
 
@@ -90,7 +91,7 @@ pub struct Portrait {
     pub points: Vec<Point>,
 }
 
-/// Returns all problems of the cluster.
+/// Returns all problems of the cluster. What a planned step is expected to cause is none.
 pub fn cluster(report: &ClusterReport) -> Vec<Point> {
     let down = report.found().into_iter().filter(|cause| cause.id == DOWN);
     let mut points: Vec<Point> = down.map(|cause| Point::new(Weight::Down, None, None, &cause, None)).collect();
@@ -101,6 +102,9 @@ pub fn cluster(report: &ClusterReport) -> Vec<Point> {
             _ => points.push(silent_host::point(report, view)),
         }
     }
+    let plans = planned::Plans::of(report);
+    points.retain(|point| !plans.explain(point));
+    points.extend(planned::masters_on_one_host(report));
     points.iter_mut().for_each(|point| promotion::complete(report, point));
     points.extend(report.operations().into_iter().map(|it| {
         let what = text!("operation {}: {}", "操作 {}：{}", it.name, it.waits.what).into();

@@ -7,6 +7,7 @@ use super::{
     brief::{Brief, headline},
     causes::causes,
     cluster,
+    planned::Plans,
 };
 use crate::{
     health::{cluster::ClusterReport, finding, verdict::Verdict},
@@ -49,6 +50,14 @@ impl NotifiedState {
         let lost = before.masters().filter(|(group, _)| self.masters().all(|(other, _)| other != *group));
         let lost: Vec<String> = lost.map(|(group, host)| format!("{host} {group}{MASTER}")).collect();
         self.0.extend(lost);
+        self
+    }
+
+    /// Returns the state without the masters that a planned step may change. Their next one is then no news.
+    #[must_use]
+    pub fn without_masters(mut self, plans: &Plans) -> Self {
+        let master = |entry: &'_ str| Some(entry.strip_suffix(MASTER)?.split_once(' ')?.1.to_owned());
+        self.0.retain(|entry| master(entry).is_none_or(|group| !plans.concern(&group)));
         self
     }
 

@@ -220,6 +220,12 @@ pub struct OperationReport {
     pub waits: Cause,
     /// When this agent first saw it wait for that.
     pub waits_since: Timestamp,
+    /// The group whose master it changes now.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub group: Option<Line>,
+    /// Its step takes much longer than usual, so `waits` names the finding that holds it up.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub is_overdue: bool,
 }
 
 /// Something that happened on a host, for people.

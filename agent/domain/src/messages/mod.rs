@@ -68,6 +68,12 @@ impl Finding {
         self.fill_in(self.with_known(values).values.into_iter().chain(told).collect())
     }
 
+    /// Returns a cause of this finding without the one that it quotes; `None` if it is of another finding.
+    pub(crate) fn without_quotation(&self, cause: &Cause) -> Option<Cause> {
+        let own = cause.values.clone().into_iter().filter(|(name, _)| !name.starts_with(WITHIN));
+        (self.fill_in(cause.values.clone()) == *cause).then(|| self.fill_in(own.collect()))
+    }
+
     fn fill_in(&self, values: BTreeMap<String, Line>) -> Cause {
         // A forgotten value leaves its placeholder visible.
         let filled = |text: &str| fill(text, &values).unwrap_or_else(|| text.to_owned());

@@ -26,6 +26,9 @@ findings! {
     TURN: "operation-waits",
         "{instance} on {host} {phase}‹: {of.what}›", "‹{of.fix}›"
         => "{host} 上的 {instance} {phase}‹：{of.what}›", "‹{of.fix}›";
+    STEP: "operation-waits",
+        "{number} of {all}: {step}, about {seconds} s", ""
+        => "第 {number} 步，共 {all} 步：{step}，约 {seconds} 秒", "";
     NO_MASTER: "operation-waits",
         "{group} has no master", ""
         => "{group} 没有主节点", "";

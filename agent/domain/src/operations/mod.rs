@@ -13,6 +13,7 @@ pub mod import;
 pub mod membership;
 mod moves;
 pub mod outline;
+pub mod pace;
 pub mod phases;
 pub mod precedence;
 pub mod preview;

@@ -1,30 +1,27 @@
 //! Tells a command that follows an operation which steps are done.
 
 pub use super::moves::promotion_runs;
-use super::stages::stages;
+use super::{pace, stages::stages};
 use crate::{
     health::cluster::ClusterReport,
     language::Text,
     register::document::{
         Document,
-        intent::{Aim, Intent, Move, Outcome},
+        intent::{Aim, Intent, Outcome},
     },
-    vocabulary::{BrokerName, Role},
+    vocabulary::BrokerName,
 };
 
-/// Returns whether a group's master runs on this host, and takes sends as far as its promotion is concerned.
-fn has_moved((group, to): &Move, document: &Document, report: &ClusterReport) -> bool {
-    let (placement, master) = (document.placement(), report.instance(group.as_str(), to));
-    placement.master(group).is_none_or(|master| master == to)
-        && master.is_some_and(|it| it.role == Role::Master && it.answers && !promotion_runs(placement, group, it))
-}
-
-/// Returns the steps of an intent that are done, in order.
+/// Returns the steps of an intent that are done, in order. A change of master also has the step that runs.
 pub fn milestones(intent: &Intent, document: &Document, report: &ClusterReport) -> Vec<Text> {
     let (aim, is_done) = (&intent.aim, intent.outcome == Some(Outcome::Done));
-    let moved = aim.moves().iter().take_while(|it| is_done || has_moved(it, document, report));
-    let mut lines: Vec<Text> =
-        moved.map(|(group, host)| text!("{group}: {host} is its master", "{group}：{host} 是它的主节点")).collect();
+    let mut lines: Vec<Text> = Vec::new();
+    for ((steps, is_over), (group, host)) in
+        pace::moves(aim, document.placement(), report, is_done).iter().zip(aim.moves())
+    {
+        lines.extend(steps.iter().map(|it| Text::from(it.cause().what)));
+        lines.extend(is_over.then(|| text!("{group}: {host} is its master", "{group}：{host} 是它的主节点")));
+    }
     match aim {
         Aim::Upgrade(it) if it.failure.is_some() => {
             lines.extend(it.failure.as_ref().map(Text::from));

@@ -1,6 +1,7 @@
 //! Tests the steps of operations on a cluster of two hosts whose reports are set by hand.
 #![allow(clippy::unwrap_used, clippy::panic)]
 
+mod pace;
 mod previews;
 mod silence;
 

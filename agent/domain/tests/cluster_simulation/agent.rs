@@ -277,6 +277,8 @@ impl World {
             asked_at: None,
             waits: run.waits.clone(),
             waits_since: clock,
+            group: None,
+            is_overdue: false,
         });
         let (generation, boot) = (Some(goal.document().generation()), Some(host.boot()));
         host.report = Some(Rc::new(HostReport {

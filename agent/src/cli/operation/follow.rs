@@ -71,7 +71,10 @@ impl Committed {
                     Verdict::Waits => {}
                     Verdict::Runs => since = Instant::now(),
                 }
-                let waits = sight.operation.filter(|it| it.waits != COMMIT.with(&[])).map(|it| in_words(&it.waits));
+                // A step that is on time has its own line.
+                let is_news =
+                    |it: &OperationReport| it.waits != COMMIT.with(&[]) && (it.group.is_none() || it.is_overdue);
+                let waits = sight.operation.filter(is_news).map(|it| in_words(&it.waits));
                 if let Some(waits) = waits.filter(|waits| *waits != said) {
                     say(text!("waiting: {waits}", "等待：{waits}"))?;
                     said = waits;

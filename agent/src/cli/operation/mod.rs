@@ -59,6 +59,10 @@ pub(super) fn in_a_line(it: &OperationReport) -> Text {
         text!(" ({author} on {host}, {} ago)", "（{author} 在 {host} 上，{} 前）", ago(at))
     });
     let (name, asked, waits) = (&it.name, asked.unwrap_or_default(), in_words(&it.waits));
+    if it.group.is_some() && !it.is_overdue {
+        let (step, lasts) = (&it.waits.what, so_long(it.waits_since));
+        return text!("operation {name}{asked}, step {step}{lasts}", "操作 {name}{asked}，{step}{lasts}");
+    }
     text!("operation {name}{asked} waits{}: {waits}", "操作 {name}{asked}在等待{}：{waits}", so_long(it.waits_since))
 }
 

@@ -11,6 +11,7 @@ use rocketmq_agent_domain::{
     explain::{
         Point, Weight, backlogs,
         causes::{Problem, causes},
+        planned::{Plans, masters_on_one_host},
     },
     health::{
         cluster::ClusterReport,
@@ -30,7 +31,7 @@ pub(super) fn remarks(report: &ClusterReport, is_whole: bool) -> Vec<String> {
     let mut lines: Vec<String> = report.problems.iter().map(|problem| format!("! {problem}")).collect();
     lines.extend(report.vulnerabilities.iter().map(|hole| format!("- {hole}")));
     let problems = if is_whole { Vec::new() } else { causes(report) };
-    let folds = Folds(&problems);
+    let (folds, plans) = (Folds(&problems), if is_whole { Plans::default() } else { Plans::of(report) });
     for view in &report.hosts {
         let host = &view.host;
         if let Some(at) = view.unknown_since {
@@ -60,7 +61,9 @@ pub(super) fn remarks(report: &ClusterReport, is_whole: bool) -> Vec<String> {
             let name = &instance.instance;
             let warnings = instance.warnings.iter().filter(|cause| backlogs::group_of(cause).is_none());
             for (sign, cause) in instance.reasons.iter().map(|it| ('!', it)).chain(warnings.map(|it| ('-', it))) {
-                lines.extend(folds.lines(sign, host, name, cause));
+                if !plans.cause(cause, Some((host, name.as_str()))) {
+                    lines.extend(folds.lines(sign, host, name, cause));
+                }
             }
             match &instance.rollout {
                 Some(turn) => lines.push(format!("- {host} {name}: {}", in_turn(turn))),
@@ -80,6 +83,13 @@ pub(super) fn remarks(report: &ClusterReport, is_whole: bool) -> Vec<String> {
             lines.push(format!("- {host} {name}: {left}"));
         }
     }
+    lines.extend(of_cluster(report));
+    lines
+}
+
+/// Returns the lines that belong to no host.
+fn of_cluster(report: &ClusterReport) -> Vec<String> {
+    let mut lines = Vec::from_iter(masters_on_one_host(report).map(|it| format!("- {}", in_words(&it.cause))));
     let consumers = backlogs::points(report);
     lines.extend(consumers.iter().take(CONSUMERS).map(|point| format!("- {}", in_words(&point.cause))));
     if let more @ 1.. = consumers.len().saturating_sub(CONSUMERS) {

@@ -26,6 +26,7 @@ use rocketmq_agent_domain::{
     operations::{
         course::step,
         finding,
+        pace::{self, Pace},
         running::{self, Running},
         step::{Amendment, Facts, Memory, Order, Step, Verb},
     },
@@ -34,7 +35,7 @@ use rocketmq_agent_domain::{
         document::{Change, Document},
     },
     topology::Topology,
-    vocabulary::{Cause, Timestamp, chain},
+    vocabulary::{BrokerName, Cause, Timestamp, chain},
 };
 use std::{
     collections::BTreeMap,
@@ -69,6 +70,9 @@ struct Run {
     memory: Memory,
     /// What it waits for, and since when.
     waits: (Cause, Timestamp),
+    pace: Pace,
+    /// The group whose master it changes now, and whether that step is overdue.
+    step: (Option<BrokerName>, bool),
     /// The orders that the roll-out follows. It drops one that has not begun when its receiver goes.
     orders: Vec<(Order, mpsc::UnboundedReceiver<Progress>)>,
     /// Lasts as long as the operation.
@@ -135,9 +139,7 @@ impl Runner {
                     true => self.advance(operation, &facts, &mut run).await,
                     false => finding::OTHER_FILE.with(&[("host", &own.host)]),
                 };
-                if run.waits.0 != waits {
-                    run.waits = (waits, clock);
-                }
+                run.show(operation, waits, &facts);
                 self.runs.insert(operation.name(), run);
             }
         }
@@ -151,7 +153,8 @@ impl Runner {
         let (name, asked) = (operation.name(), operation.asked(&history).cloned());
         info!("the operation {name} runs");
         let waits = (finding::COMMIT.with(&[]), clock::now());
-        Run { asked, memory: Memory::default(), waits, orders: Vec::new(), resync: None, proposal: None }
+        let (memory, pace, step) = Default::default();
+        Run { asked, memory, waits, pace, step, orders: Vec::new(), resync: None, proposal: None }
     }
 
     /// Takes one step, and returns what the operation waits for.
@@ -272,6 +275,18 @@ impl Run {
         !matches!(operation, Running::Intent(intent) if self.asked.as_ref() != Some(&intent.asked))
     }
 
+    fn show(&mut self, operation: &Running, waits: Cause, facts: &Facts<'_>) {
+        let step = match operation {
+            Running::Intent(intent) => pace::present(&intent.aim, facts.document.placement(), facts.report),
+            _ => None,
+        };
+        let (waits, is_overdue) = self.pace.show(waits, step.as_ref(), facts.now);
+        self.step = (step.map(|it| it.group), is_overdue);
+        if self.waits.0 != waits {
+            self.waits = (waits, facts.clock);
+        }
+    }
+
     fn report(&self, name: &str) -> OperationReport {
         let asked = self.asked.as_ref();
         OperationReport {
@@ -281,6 +296,8 @@ impl Run {
             asked_at: asked.map(|it| it.time),
             waits: self.waits.0.clone(),
             waits_since: self.waits.1,
+            group: self.step.0.as_ref().map(|it| it.as_str().into()),
+            is_overdue: self.step.1,
         }
     }
 }

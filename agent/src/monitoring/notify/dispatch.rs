@@ -6,7 +6,10 @@ use crate::{
     host::files,
 };
 use rocketmq_agent_domain::{
-    explain::notice::{NotifiedState, notice, plain},
+    explain::{
+        notice::{Format, NotifiedState, notice, plain},
+        planned::Plans,
+    },
     health::{
         cluster::ClusterReport,
         finding::{NOTIFY_FAILS, NOTIFY_FILE},
@@ -27,6 +30,8 @@ use tracing::{info, warn};
 const SETTLED: Duration = Duration::from_secs(30);
 /// A change is told after this time even if the state keeps changing.
 const OVERDUE: Duration = Duration::from_secs(120);
+/// For so long after a planned step, a group may still show its effects.
+const AFTERMATH: Duration = Duration::from_secs(45);
 /// By then the sender has told a state, or reports that it cannot.
 const TOLD_BY_SENDER: Duration = Duration::from_secs(240);
 /// The pause after a message. DingTalk and WeCom take 20 a minute.
@@ -71,6 +76,8 @@ pub(super) struct Dispatcher {
     written: Record,
     /// The current problems, and since when they are the same.
     seen: Option<(NotifiedState, Instant)>,
+    /// The last planned steps, and when they were last seen.
+    plans: Option<(Plans, Instant)>,
     attempts: BTreeMap<String, Attempts>,
     running: JoinSet<Ended>,
     /// The receivers of the running attempts.
@@ -90,6 +97,7 @@ impl Dispatcher {
             written: told.clone(),
             told,
             seen: None,
+            plans: None,
             attempts: BTreeMap::new(),
             running: JoinSet::new(),
             busy: BTreeSet::new(),
@@ -98,6 +106,7 @@ impl Dispatcher {
 
     /// Starts the attempts that are due.
     pub fn look(&mut self, cluster: &ClusterReport, now: Instant) {
+        let Some(plans) = self.plans(cluster, now) else { return };
         let state = NotifiedState::now(cluster);
         let since = self.seen.take().filter(|(seen, _)| *seen == state).map_or(now, |(_, since)| since);
         self.seen = Some((state.clone(), since));
@@ -112,8 +121,7 @@ impl Dispatcher {
                 _ => (false, false),
             };
             let known = self.told.get(&target.key).or_else(|| self.told.get(&target.receiver_key));
-            // The first master of a group is no news.
-            let told = known.cloned().unwrap_or_default().after(&state);
+            let told = for_receiver(known.cloned().unwrap_or_default(), &target, &plans).after(&state);
             let next = state.clone().after(&told);
             if !each_host && !earlier.iter().all(|host| hands_on(host, &target)) {
                 self.told.insert(target.key, if was_told { next } else { told });
@@ -153,6 +161,17 @@ impl Dispatcher {
             }
         }
         self.write();
+    }
+
+    /// Returns the planned steps that run or have just ended; `None` while the effects of ended ones last.
+    fn plans(&mut self, cluster: &ClusterReport, now: Instant) -> Option<Plans> {
+        let present = Plans::of(cluster);
+        self.plans.take_if(|(_, at)| now > *at + AFTERMATH);
+        if !present.is_empty() {
+            return Some(self.plans.insert((present, now)).0.clone());
+        }
+        Some(self.plans.clone().map_or(present, |(last, _)| last))
+            .filter(|last| last.is_empty() || !last.linger(cluster))
     }
 
     /// Waits until an attempt ends; `None` if none runs.
@@ -241,6 +260,16 @@ impl Dispatcher {
         if let Err(error) = files::write_file(&self.record, &text, 0o600, None) {
             warn!("{}", chain(&error));
         }
+    }
+}
+
+/// Returns what a target counts as knowing. The first master of a group is no news. A planned one is news only for
+/// programs and for webhooks with JSON, which may move an address with it.
+fn for_receiver(told: NotifiedState, target: &Target, plans: &Plans) -> NotifiedState {
+    match &target.receiver.way {
+        Way::Program(_) => told,
+        Way::Webhook(webhook) if webhook.format == Format::Json => told,
+        _ => told.without_masters(plans),
     }
 }
 

@@ -144,6 +144,10 @@ meanings! {
         "The NameServers disagree about the master of the group." => "各 NameServer 对这个组的主节点意见不一。",
         "Clients send to one or the other, depending on the NameServer that they ask." => "客户端会发给其中一个，取决于它问的是谁。",
         "After an election, wait some seconds. If it stays, check the NameServer that differs." => "选举之后几秒就会过去；如果没有，查看不同的那个 NameServer。";
+    "masters-on-one-host":
+        "One host has the masters of all groups, such as after a switchover or a promotion." => "所有组的主节点都在一台主机上，例如在切换或提升之后。",
+        "If that host fails or reboots, no master takes sends until a slave is promoted or the host is back." => "如果这台主机故障或重启，在从节点被提升或主机恢复之前，没有主节点接收消息。",
+        "Run `rocketmq-agent cluster rebalance`." => "运行 `rocketmq-agent cluster rebalance`。";
     "member-not-in-sync":
         "Not all members of the group have every acknowledged message." => "不是组里所有成员都有全部已确认的消息。",
         "Only members that are in sync can be elected without loss." => "只有同步的成员当选才不会丢消息。",

@@ -36,6 +36,11 @@ findings! {
         "`rocketmq-agent config overrule {host}` keeps this side‹; on {host}, `rocketmq-agent config overrule {own}` keeps that one›"
         => "{host} 持有相互冲突的文档：两边都在没有对方的情况下继续了",
         "`rocketmq-agent config overrule {host}` 保留这一边‹；在 {host} 上，`rocketmq-agent config overrule {own}` 保留那一边›";
+    MASTERS_ON_ONE_HOST: "masters-on-one-host",
+        "{host} has all masters, so no master takes sends if it fails",
+        "run `rocketmq-agent cluster rebalance`"
+        => "所有主节点都在 {host} 上，它一旦故障就没有主节点接收消息",
+        "运行 `rocketmq-agent cluster rebalance`";
     OTHER_PLACEMENT: "other-placement",
         "{host} places the brokers differently‹ than {own}›",
         "pin the groups with [[group]] hosts in cluster.toml"

@@ -1,0 +1,81 @@
+//! Tests what people see of a switchover.
+use super::*;
+use crate::{
+    explain::{self, Weight},
+    health::finding::{DISK_DELETES, NO_REPLICATION_OF_SLAVE, TWO_CLAIMANTS},
+    health::report::OperationReport,
+    operations::{
+        finding,
+        pace::{Pace, present},
+        progress::milestones,
+    },
+};
+
+impl Scene {
+    fn step(&self) -> String {
+        let aim = &self.document.intents().next().unwrap().aim;
+        present(aim, self.document.placement(), &self.report()).unwrap().cause().what.to_string()
+    }
+
+    fn problems(&self) -> Vec<String> {
+        let all = explain::cluster(&self.report()).into_iter().filter(|it| it.weight < Weight::Waits);
+        all.map(|it| it.id.to_string()).collect()
+    }
+}
+
+#[test]
+fn a_switchover_has_five_steps_and_each_gets_its_line() {
+    let mut scene = switchover();
+    assert_eq!(scene.step(), "1 of 5: clients leave the master of broker-b, about 40 s");
+    let (promote, intents) =
+        (Operation::Promote { group: group(), to: Some(vm(1)), is_lost: false }, scene.document.content().intents);
+    scene.commit(Amendment { edit: Edit::Operation(promote), intents, message: "".into() });
+    let heir = scene.instance(1, "broker-b");
+    (heir.role, heir.timeline, heir.answers) = (Role::Master, Some(2), false);
+    assert_eq!(scene.step(), "4 of 5: vm1 starts as master, about 20 s");
+    assert_eq!(milestones(scene.document.intents().next().unwrap(), &scene.document, &scene.report()).len(), 4);
+}
+
+#[test]
+fn a_symptom_and_its_advice_appear_only_when_the_step_is_overdue() {
+    let symptom = NO_REPLICATION_OF_SLAVE.with(&[]);
+    let waits = finding::NEW_MASTER.telling(Some(&symptom), &[("group", Some(&"broker-b")), ("host", Some(&"vm1"))]);
+    let mut pace = Pace::default();
+    let shown = [0, 60, 61].map(|at| pace.show(waits.clone(), None, Timestamp(at * 1000)));
+    assert_eq!((shown[1].0.what.as_str(), shown[1].0.fix.as_str()), ("broker-b takes no sends on vm1 yet", ""));
+    assert_eq!(shown[2], (waits, true));
+    let silence = finding::HOST_SILENT.with(&[("host", &"vm2")]);
+    assert_eq!(pace.show(silence.clone(), None, Timestamp(0)).0, silence);
+}
+
+#[test]
+fn only_expected_states_of_a_step_on_time_are_no_problems() {
+    let mut scene = switchover();
+    let operation = |is_overdue| OperationReport {
+        name: "switchover-broker-b".into(),
+        author: None,
+        asked_on: None,
+        asked_at: None,
+        waits: finding::COMMIT.with(&[]),
+        waits_since: Timestamp(0),
+        group: Some("broker-b".into()),
+        is_overdue,
+    };
+    let heir = scene.instance(1, "broker-b");
+    (heir.state, heir.reasons) = (State::NotReady, vec![TWO_CLAIMANTS.with(&[]), DISK_DELETES.with(&[])]);
+    let found = [false, true].map(|is_overdue| {
+        scene.hosts[0].report.as_mut().unwrap().operations = vec![operation(is_overdue)];
+        scene.problems()
+    });
+    assert_eq!(found, [&["disk-deletes"][..], &["two-claimants", "disk-deletes"]]);
+}
+
+#[test]
+fn all_masters_on_one_host_is_a_warning_that_names_the_command() {
+    let mut scene = Scene::at_rest(FILE, World::new(2));
+    scene.hosts.iter_mut().for_each(|it| it.report.as_mut().unwrap().ready = true);
+    assert_eq!(explain::planned::masters_on_one_host(&scene.report()), None);
+    (scene.instance(1, "broker-b").role, scene.instance(2, "broker-b").role) = (Role::Master, Role::Slave);
+    let point = explain::planned::masters_on_one_host(&scene.report()).unwrap();
+    assert!(point.weight == Weight::Notice && point.next[0].contains("cluster rebalance"));
+}
