@@ -233,7 +233,8 @@ async fn openapi_describes_exactly_the_fields_that_are_served() {
     report.blocked = vec![Blocked { instance: None, cause: cause("id", "what", "fix") }];
     let waits = Some(cause("id", "what", "fix"));
     report.instances[1].checks.queues = Some(rocketmq_agent_domain::vocabulary::Check::Passed);
-    report.instances[1].rollout = Some(Turn { verb: Verb::Renew, phase: Phase::Waits, since: Timestamp(1), waits });
+    report.instances[1].rollout =
+        Some(Turn { verb: Verb::Renew, phase: Phase::Waits, since: Timestamp(1), waits, leaves_master_alone: false });
     let (name, waits, waits_since) = ("stop".into(), cause("id", "what", "fix"), Timestamp(1));
     report.operations.push(OperationReport {
         name,

@@ -1,7 +1,7 @@
 //! The last verdict of each check that a task makes of a process. They are kept in memory, so a new agent knows none, and
 //! no full disk preserves an old one.
 
-use rocketmq_agent_domain::vocabulary::{Check, InstanceName};
+use rocketmq_agent_domain::vocabulary::{Cause, Check, InstanceName};
 use std::{
     collections::BTreeMap,
     sync::{Mutex, PoisonError},
@@ -12,6 +12,8 @@ use std::{
 pub enum Subject {
     Queues,
     Successor,
+    /// The roll-out lets the agent restart it for a repair.
+    Repair,
 }
 
 struct Verdict {
@@ -30,6 +32,13 @@ pub fn record(name: &InstanceName, pid: u32, subject: Subject, check: Check, las
 
 pub fn forget(name: &InstanceName, subject: Subject) {
     ALL.lock().unwrap_or_else(PoisonError::into_inner).remove(&(name.clone(), subject));
+}
+
+/// Returns why a check has failed, if it has failed lately.
+pub fn recent_failure(name: &InstanceName, pid: u32, subject: Subject) -> Option<Cause> {
+    let all = ALL.lock().unwrap_or_else(PoisonError::into_inner);
+    let verdict = all.get(&(name.clone(), subject)).filter(|it| it.pid == pid && Instant::now() < it.fresh_until)?;
+    if let Check::Failed(cause) = &verdict.check { Some(cause.clone()) } else { None }
 }
 
 pub fn of(name: &InstanceName, pid: u32, subject: Subject) -> Check {

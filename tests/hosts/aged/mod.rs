@@ -80,7 +80,6 @@ pub fn suites() -> Vec<Suite<Lab>> {
             readme("5.5.0").with_timers(),
             tables::a_power_loss_hides_no_new_topic_or_queue_and_brings_back_no_removed_one,
             queues::a_switchover_keeps_the_messages_of_a_topic_that_was_made_again,
-            queues::a_switchover_during_a_repair_drains_once_and_starts_the_heir_once,
             queues::a_quiet_queue_keeps_its_end_in_a_resync_and_two_switchovers,
             queues::no_switchover_leaves_unread_messages_behind,
         ),

@@ -51,17 +51,6 @@ fn turn(lab: &Lab, host: &str) -> Option<Phase> {
     Some(lab.instance(host, GROUP).ok()?.rollout?.phase)
 }
 
-pub fn a_switchover_during_a_repair_drains_once_and_starts_the_heir_once(lab: &mut Lab) {
-    let (master, heir, new) = (lab.master_of(GROUP), slave_host(lab), make_again(lab, "Twice", 30));
-    let count = |host, words| lab.host(host).ok(&["journalctl", "-u", "rocketmq-agent"]).matches(words).count();
-    let counts = || (count(master, "broker-a: is being drained"), count(heir, "broker-a: started"));
-    let (drains, starts) = counts();
-    until(LONG, "the master is drained for the repair", || turn(lab, master) == Some(Phase::Draining));
-    switch_over(lab);
-    delivers(lab, "Twice", "TwiceReader", &new);
-    assert_eq!((counts(), turn(lab, heir)), ((drains + 1, starts + 1), None));
-}
-
 /// The pause keeps the slave from its repair.
 pub fn a_consumer_that_read_the_slaves_old_queue_skips_nothing_on_the_master(lab: &mut Lab) {
     ok(&lab.vms[0], "pause --message test");

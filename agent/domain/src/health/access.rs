@@ -2,7 +2,7 @@
 //! for more. A master that acknowledges alone is not ready, but it takes sends.
 
 use super::{
-    durability::Running,
+    durability::{self, Running},
     facts::{BrokerFacts, HaConnection},
     registration::registers_as,
 };
@@ -59,6 +59,9 @@ pub struct Access {
     pub connected: Option<u64>,
     /// Itself and the members that are in sync with it.
     pub copies: Option<u64>,
+    /// For a master that can go on alone from its disk while a slave restarts: whether it does so now.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub is_alone: Option<bool>,
     /// When its agent first saw it take sends and serve reads as it does now.
     pub since: Option<Timestamp>,
 }
@@ -75,6 +78,7 @@ impl Access {
             permission: facts.permission,
             waits_for: running.map(|running| running.waits_for.into()),
             connected: running.map(|_| 1 + slaves.count() as u64),
+            is_alone: facts.config.known().and_then(|config| durability::does_without_slave(expected, config)),
             ..Self::default()
         }
     }

@@ -32,6 +32,14 @@ pub fn policy(expected: &ExpectedBroker, config: &BTreeMap<String, String>) -> O
     expected.replicas.filter(|_| config.contains_key(IN_SYNC_REPLICAS) || may_switch_role)
 }
 
+/// Returns whether a master safely acknowledges without one of its slaves now; `None` if the agent cannot make it do so.
+pub(super) fn does_without_slave(expected: &ExpectedBroker, config: &BTreeMap<String, String>) -> Option<bool> {
+    policy(expected, config).filter(|it| *it == SyncPolicy::Available && expected.elections.is_none())?;
+    let running = Running::of(config)?;
+    let is_safe = running.flush? == Flush::Sync || !running.is_alone();
+    Some(is_safe && (running.waits_for as usize) < expected.in_sync)
+}
+
 /// What a sync master runs with.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Running {

@@ -34,7 +34,7 @@ pub enum Phase {
     Announced,
     /// A master that is read-only in the route until no client sends to it.
     Draining,
-    /// A slave that waits until its master is drained.
+    /// A slave that waits until its master is drained, or goes on alone.
     MasterDrains,
     /// A master that stays drained while its slave is away, or until its slave is promoted.
     Drained,
@@ -87,6 +87,9 @@ pub struct Turn {
     /// When this phase began.
     pub since: Timestamp,
     pub waits: Option<Cause>,
+    /// It is a slave whose master goes on alone, and is not drained.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub leaves_master_alone: bool,
 }
 
 impl Turn {
@@ -96,6 +99,9 @@ impl Turn {
         match (phase, self.verb) {
             (Phase::Announced, Verb::Lend) => {
                 text!("will be drained while its slave restarts", "将要停止接收写入（它的从节点要重启）")
+            }
+            (Phase::MasterDrains, _) if self.leaves_master_alone => {
+                text!("waits until its master goes on alone", "等待它的主节点独自继续")
             }
             (Phase::Restoring, Verb::Lend) => Text::of(phase),
             (_, Verb::Lend) => text!("{phase} while its slave restarts", "{phase}（它的从节点要重启）"),

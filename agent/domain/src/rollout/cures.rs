@@ -4,7 +4,7 @@ use super::{Facts, InstanceRef, gate::instance_of};
 use crate::{
     admission::finding::UNKNOWN_TO_MEMBER,
     health::{
-        finding::{MEMBER_NOT_REGISTERED, NO_ROUTE, TOPICS_NOT_COPIED, UNAUTHORIZED},
+        finding::{MEMBER_NOT_REGISTERED, NO_ROUTE, SYNC_LOWERED, TOPICS_NOT_COPIED, UNAUTHORIZED},
         report::InstanceReport,
         turn::Verb,
     },
@@ -27,12 +27,14 @@ pub(super) struct Candidate<'c> {
 impl Candidate<'_> {
     /// Returns whether the turn may begin although an instance, or the candidate itself, is not ready.
     pub fn excuses(&self, seat: &InstanceRef, other: &InstanceReport) -> bool {
+        let leaves_alone = self.report.rollout.as_ref().is_some_and(|turn| turn.leaves_master_alone);
         let is_excused = |cause: &Cause| match seat.role {
             // A proxy signs with the key of its start. One that serves does not leave for one that does not.
             Role::Proxy => {
                 (UNAUTHORIZED.is(cause) || NO_ROUTE.is(cause) && other.restart_pending)
                     && (self.report.role != Role::Proxy || !self.report.is_ready())
             }
+            _ if SYNC_LOWERED.is(cause) => seat.instance == self.report.instance && leaves_alone,
             // A slave asks with the key and protocol of its own start, which its master may not accept.
             _ => TOPICS_NOT_COPIED.is(cause) || self.is_about_it(cause),
         };

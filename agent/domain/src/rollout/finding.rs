@@ -35,6 +35,11 @@ findings! {
         "apply a cluster file with the newer release again. To give that data up: `rocketmq-agent restart {instance} --now` on {host}"
         => "它保留较新的版本：{why}",
         "重新应用写有较新版本的集群文件。如果要放弃这些数据：在 {host} 上 `rocketmq-agent restart {instance} --now`";
+    REPAIR_WAITS: "repair-waits" [Alarm],
+        "a repair needs a restart of this slave, and its master cannot go on alone: sends‹ to {topics}› would fail for about a minute",
+        "run `rocketmq-agent restart {instance}` on {host} at a time of your choice"
+        => "修复需要重启这个从节点，而它的主节点不能独自继续：‹发往 {topics} 的›发送会失败约一分钟",
+        "选一个合适的时间，在 {host} 上运行 `rocketmq-agent restart {instance}`";
     HOST_BLOCKED: "host-blocked",
         "{host}: {of.what}", "‹{of.fix}›"
         => "{host} 停在一步：{of.what}", "‹{of.fix}›";
@@ -74,6 +79,9 @@ findings! {
     DRAINING_ASKED: "draining",
         "the master's agent has been asked to drain it", ""
         => "已请它的主节点的 agent 这样做", "";
+    ALONE_ASKED: "draining",
+        "its master has not confirmed SYNC_FLUSH yet", ""
+        => "它的主节点还没有确认 SYNC_FLUSH", "";
     NOT_READY_AGAIN: "not-ready",
         "it is {state}", "‹{of.what}›"
         => "它{state}", "‹{of.what}›";

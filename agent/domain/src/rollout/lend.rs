@@ -49,7 +49,11 @@ pub fn hosts_of_slaves<'o>(order: &'o [InstanceRef], host: &'o HostName) -> impl
 
 /// Returns whether one of a host's slaves waits for its master to drain.
 pub fn asks(report: &HostReport) -> bool {
-    report.instances.iter().any(|it| phase(it) == Some(Phase::MasterDrains))
+    report.instances.iter().any(|it| phase(it) == Some(Phase::MasterDrains) && !leaves_master_alone(it))
+}
+
+fn leaves_master_alone(slave: &InstanceReport) -> bool {
+    slave.rollout.as_ref().is_some_and(|turn| turn.leaves_master_alone)
 }
 
 /// Returns whether this host's master in that seat must drain for its slave.
@@ -170,6 +174,7 @@ fn state(seat: &InstanceRef, facts: &Facts<'_>) -> Slave {
     };
     let Some(instance) = instance_of(report, seat) else { return Slave::Rests };
     match phase(instance) {
+        _ if leaves_master_alone(instance) => Slave::Rests,
         Some(Phase::MasterDrains) if host_obstacle(facts.own, view).is_some() => Slave::Rests,
         Some(phase) if phase.is_in_flight() => Slave::Moves(phase),
         _ if instance.is_held() => Slave::Stays,
@@ -199,7 +204,7 @@ fn others(name: &InstanceName, facts: &Facts<'_>) -> Others {
 }
 
 /// Returns the members of a broker group on other hosts.
-fn others_of<'o>(
+pub(super) fn others_of<'o>(
     order: &'o [InstanceRef],
     group: &InstanceName,
     own: &HostName,

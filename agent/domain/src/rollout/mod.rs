@@ -5,6 +5,7 @@
 //! agents announce at the same moment, at least one sees the other's announcement, and the later one in the order
 //! withdraws. No two turns are therefore ever in flight, however stale the first reports were.
 
+mod alone;
 mod cures;
 mod drain;
 pub mod finding;
@@ -14,10 +15,11 @@ mod record;
 mod sole_topics;
 mod step;
 
+pub use alone::leaving_slaves;
 pub use gate::{InstanceRef, in_turn, obstacle, order};
 pub use lend::{asks, hosts_of_slaves};
 pub use record::{Act, Facts, Record, StepResult};
-pub use sole_topics::{SoleTopics, about_to_drain};
+pub use sole_topics::{SoleTopics, about_to_drain, failed_by_order};
 pub use step::{resumed, step};
 
 use crate::{
@@ -41,6 +43,8 @@ use std::{
 pub struct TurnOrder {
     pub instance: InstanceName,
     pub verb: Verb,
+    /// The agent itself has asked, so the turn must fail no send.
+    pub is_repair: bool,
 }
 
 /// An order to stop an instance, valid only for that process.
@@ -66,6 +70,8 @@ pub struct Turns {
     pub start: BTreeSet<InstanceName>,
     /// The hosts of other members that have announced their shutdown.
     pub shutdowns: BTreeSet<HostName>,
+    /// For each master of this host: the hosts whose slaves restart while it goes on alone.
+    pub leaving_slaves: BTreeMap<InstanceName, BTreeSet<HostName>>,
 }
 
 /// Returns whether a broker of an earlier agent needs a restart that only an operator can order. With `auto`, a pending

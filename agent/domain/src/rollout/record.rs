@@ -29,6 +29,9 @@ pub struct Record {
     /// The turn's fence has the same note as every other. Earlier agents kept none.
     #[serde(default)]
     pub is_noted: bool,
+    /// It is a slave whose master goes on alone, and is not drained.
+    #[serde(default)]
+    pub leaves_master_alone: bool,
     /// The process to replace.
     pub pid: u32,
     pub phase: Phase,
@@ -42,6 +45,12 @@ pub struct Record {
 }
 
 impl Record {
+    /// Returns the turn as a report shows it.
+    pub fn turn(&self) -> Turn {
+        let Self { verb, phase, since, leaves_master_alone, .. } = *self;
+        Turn { verb, phase, since, waits: None, leaves_master_alone }
+    }
+
     pub(super) fn to(self, phase: Phase, now: Timestamp) -> Self {
         Self { phase, since: now, puts: Puts::default(), asked: None, ..self }
     }

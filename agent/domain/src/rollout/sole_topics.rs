@@ -1,7 +1,7 @@
 //! Gives a person time before an unattended turn drains the only master of a topic.
 
 use super::{
-    Facts,
+    Facts, alone,
     gate::{is_lost, obstacle},
     lend,
     record::instance,
@@ -29,8 +29,15 @@ pub fn about_to_drain(facts: &Facts<'_>) -> Vec<InstanceName> {
     facts.own.instances.iter().map(|it| it.instance.clone()).filter(|name| is_due(name) == Some(true)).collect()
 }
 
+/// Returns the topics whose sends the ordered turn will fail.
+pub fn failed_by_order<'f>(facts: &'f Facts<'_>) -> Option<&'f Cause> {
+    let wish = facts.wish.filter(|wish| !alone::is_chosen(wish.verb, &wish.instance, facts))?;
+    facts.sole_topics.get(&wish.instance).map(|(cause, _)| cause)
+}
+
 /// Returns why a turn still waits. A person who has ordered it is told, and it goes on.
 pub(super) fn wait(verb: Verb, name: &InstanceName, facts: &Facts<'_>) -> Option<Cause> {
-    let (cause, since) = facts.sole_topics.get(name).filter(|_| verb == Verb::Renew)?;
+    let (cause, since) =
+        facts.sole_topics.get(name).filter(|_| verb == Verb::Renew && !alone::is_chosen(verb, name, facts))?;
     (*since..*since + LONGEST_WAIT).contains(&facts.now).then(|| cause.clone())
 }

@@ -2,7 +2,7 @@
 //! and the one thing to do. The [`Record`] must survive the agent, so it is on disk before the agent acts on it.
 
 use super::{
-    InstanceRef,
+    InstanceRef, alone,
     cures::is_back,
     drain::{drain, hand_over, restore},
     finding,
@@ -52,7 +52,7 @@ pub fn step(record: Option<Record>, facts: &Facts<'_>, before: &BTreeMap<Instanc
             (turn.verb, turn.phase) == (verb, phase)
                 && turn.waits.as_ref().map(|it| &it.id) == waits.as_ref().map(|it| &it.id)
         });
-        Turn { verb, phase, since: same.map_or(facts.now, |turn| turn.since), waits }
+        Turn { verb, phase, since: same.map_or(facts.now, |turn| turn.since), waits, leaves_master_alone: false }
     };
     // An operator's order goes before pending restarts.
     let wished = facts.wish.and_then(|wish| Some((facts.seat(&wish.instance)?, wish.verb)));
@@ -62,6 +62,7 @@ pub fn step(record: Option<Record>, facts: &Facts<'_>, before: &BTreeMap<Instanc
         let Some(seat) = facts.order.get(at) else { continue };
         let waits = obstacle(verb, facts, at, Phase::Waits)
             .or_else(|| facts.unfit_heir(&seat.instance))
+            .or_else(|| alone::cost_of_repair(&seat.instance, facts))
             .or_else(|| sole_topics::wait(verb, &seat.instance, facts));
         if first.is_none() && record.is_none() && waits.is_none() {
             first = Some((seat, verb));
@@ -78,7 +79,8 @@ pub fn step(record: Option<Record>, facts: &Facts<'_>, before: &BTreeMap<Instanc
         (None, None) => (None, Act::Nothing, None),
     };
     if let Some(record) = &record {
-        turns.insert(record.instance.clone(), turn(&record.instance, record.verb, record.phase, waits));
+        let shown = turn(&record.instance, record.verb, record.phase, waits);
+        turns.insert(record.instance.clone(), Turn { leaves_master_alone: record.leaves_master_alone, ..shown });
     }
     let wished = if record.as_ref().is_some_and(|it| it.verb == Verb::Lend) { waiting } else { wished(&turns) };
     StepResult { record, act, turns, wished }
@@ -97,6 +99,7 @@ fn announce(seat: &InstanceRef, verb: Verb, facts: &Facts<'_>) -> Option<Record>
         address,
         permission,
         is_noted: true,
+        leaves_master_alone: alone::is_chosen(verb, &seat.instance, facts),
         pid,
         phase,
         since,
@@ -140,7 +143,9 @@ fn go_on(record: Record, facts: &Facts<'_>) -> Next {
                 };
                 (Some(record.to(next, facts.now)), Act::Nothing, None)
             }
-            None if record.role == Role::Slave && lend::is_wanted(&record.instance, facts) => {
+            None if record.leaves_master_alone
+                || record.role == Role::Slave && lend::is_wanted(&record.instance, facts) =>
+            {
                 (Some(record.to(Phase::MasterDrains, facts.now)), Act::Nothing, None)
             }
             None => (Some(record.to(Phase::Stopping, facts.now)), Act::Nothing, None),
@@ -177,16 +182,20 @@ fn go_on(record: Record, facts: &Facts<'_>) -> Next {
     }
 }
 
-/// Lets a slave wait until its master is drained.
+/// Lets a slave wait until its master is drained, or goes on alone.
 fn await_drain(record: Record, obstacle: Option<Cause>, facts: &Facts<'_>) -> Next {
     match (obstacle, lend::master(&record.instance, facts)) {
         (Some(waits), _) => (None, Act::Nothing, Some(waits)),
+        (None, _) if record.leaves_master_alone && alone::is_reached(&record.instance, facts) => {
+            (Some(record.to(Phase::Stopping, facts.now)), Act::Nothing, None)
+        }
         (None, Some(turn)) if lend::gives_way(&record, turn) => (None, Act::Nothing, None),
         (None, Some(turn)) if turn.phase == Phase::Drained => {
             (Some(record.to(Phase::Stopping, facts.now)), Act::Nothing, None)
         }
         (None, turn) => {
-            let waits = turn.and_then(|turn| turn.waits.clone()).unwrap_or_else(|| finding::DRAINING_ASKED.with(&[]));
+            let asked = if record.leaves_master_alone { finding::ALONE_ASKED } else { finding::DRAINING_ASKED };
+            let waits = turn.and_then(|turn| turn.waits.clone()).unwrap_or_else(|| asked.with(&[]));
             let is_late = facts.now.since(record.since) > LONGEST_LOAN;
             (Some(record).filter(|_| !is_late), Act::Nothing, Some(waits))
         }

@@ -1,6 +1,7 @@
 //! Tests roll-outs of whole clusters, step by step and at random.
 #![allow(clippy::unwrap_used, clippy::indexing_slicing)]
 
+mod alone;
 mod by_hand;
 mod lent;
 mod rollback;

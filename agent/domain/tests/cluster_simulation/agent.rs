@@ -57,8 +57,7 @@ struct Run {
 impl Agent {
     pub fn resume(record: Option<Record>) -> Self {
         let record = record.and_then(rollout::resumed);
-        let turn = |it: &Record| Turn { verb: it.verb, phase: it.phase, since: it.since, waits: None };
-        Self { turns: record.iter().map(|it| (it.instance.clone(), turn(it))).collect(), record, ..Self::default() }
+        Self { turns: record.iter().map(|it| (it.instance.clone(), it.turn())).collect(), record, ..Self::default() }
     }
 }
 
@@ -184,7 +183,8 @@ impl World {
         match order.verb {
             Verb::HandOver(_) if unit.process.is_none() => {}
             Verb::HandOver(_) => {
-                host.agent.wish = Some(TurnOrder { instance: order.instance.clone(), verb: turn::Verb::HandOver });
+                host.agent.wish =
+                    Some(TurnOrder { instance: order.instance.clone(), verb: turn::Verb::HandOver, is_repair: false });
             }
             Verb::Stop => {
                 unit.is_held = true;

@@ -8,7 +8,7 @@ use crate::{
 };
 use rocketmq_agent_domain::{
     admission::running::{self, BranchStep, EndWatch},
-    desired::Instance,
+    desired::{ExpectedBroker, Instance},
     health::{
         self,
         acks::{AckClock, Acks},
@@ -27,7 +27,7 @@ use rocketmq_agent_domain::{
     runtime::{self, Action, Fencing, Memory},
     vocabulary::{Cause, Fact, HostName, Role, Size},
 };
-use std::{collections::BTreeMap, time::Duration};
+use std::{borrow::Cow, collections::BTreeMap, time::Duration};
 
 /// What an agent remembers about one process.
 #[derive(Clone, Default)]
@@ -157,9 +157,21 @@ impl World {
         }
     }
 
+    /// Returns what is expected of a master, whose agent has heard which slaves restart while it goes on alone.
+    fn without_leaving_slaves<'i>(&self, at: usize, instance: &'i Instance) -> Cow<'i, ExpectedBroker> {
+        let mut expected = Cow::Borrowed(instance.broker.as_ref().unwrap());
+        if self.hosts.iter().any(|it| it.agent.record.as_ref().is_some_and(|it| it.leaves_master_alone)) {
+            let leaves =
+                |report: &HostReport| rollout::leaving_slaves(report).any(|it| *it == instance.launch.instance);
+            let hosts = self.answers(at).into_iter().filter(|(_, it)| it.known().is_some_and(leaves));
+            expected.to_mut().spare(&hosts.map(|(host, _)| host).collect());
+        }
+        expected
+    }
+
     fn converge_master(&mut self, at: usize, instance: &Instance, broker: &BrokerFacts, gate: &mut Gate) {
-        let (name, expected, host) =
-            (instance.launch.instance.as_str(), instance.broker.as_ref().unwrap(), &self.hosts[at]);
+        let (name, host) = (instance.launch.instance.as_str(), &self.hosts[at]);
+        let expected = &*self.without_leaving_slaves(at, instance);
         let (store, voters) = (&host.units[name].store, host.applied.document().config_hosts());
         // A tick has four of the agent's looks. A slave that answers keeps up.
         let end = broker.runtime.known().map_or(0, |it| it.max_offset);

@@ -110,6 +110,7 @@ impl Fencer {
         let Signals { controllers: News { is_unheard, .. }, acks, .. } = *self.signals.borrow();
         let expected = &mut expected.clone();
         expected.spare(&jvm.inputs.turns.borrow().shutdowns);
+        jvm.inputs.turns.borrow().leaving_slaves.get(&jvm.name).into_iter().for_each(|hosts| expected.spare(hosts));
         let asks = needs_hosts(expected, broker, acks, goal.config_hosts.len());
         let hosts = if asks { jvm.inputs.peers.others().await } else { BTreeMap::new() };
         let holds = jvm.inputs.turns.borrow().holds.clone();

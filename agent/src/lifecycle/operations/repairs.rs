@@ -6,7 +6,10 @@ use crate::{
     lifecycle::rollout::{ByHand, Order, Progress, Wanted},
     replicas::admission::Admission,
     supervise::restarts::{Reason, Restart, Restarts},
-    tasks::{Next, Task},
+    tasks::{
+        Next, Task,
+        verdicts::{self, Subject},
+    },
 };
 use rocketmq_agent_domain::{
     admission::queue_repair::may_restart,
@@ -14,7 +17,8 @@ use rocketmq_agent_domain::{
         report::HostReport,
         turn::{Phase, Verb},
     },
-    vocabulary::{Cause, InstanceName, Role},
+    rollout::finding::REPAIR_WAITS,
+    vocabulary::{Cause, Check, InstanceName, Role},
 };
 use std::{
     collections::BTreeMap,
@@ -26,6 +30,9 @@ use tracing::info;
 
 /// The pause after the gate has refused.
 const PAUSE: Duration = Duration::from_secs(15);
+
+/// A repair that waits for a person is reported for so long after its last request.
+const REPORTED: Duration = Duration::from_secs(300);
 
 pub(super) struct Repairs {
     pub restarts: Arc<Restarts>,
@@ -56,11 +63,19 @@ impl Task for Repairs {
         if due.is_empty() {
             return Ok(Next::Event);
         }
-        for Restart { instance: name, reason, .. } in due {
+        for Restart { instance: name, pid, reason } in due {
             if matches!(reason, Reason::QueuesDiffer(_)) {
                 self.admission.revoke(&name)?;
             }
-            if restart(&self.orders, &name, self.reports.clone()).await {
+            // Whoever has ordered a change of this group's master has accepted a drain, and may wait for the repair.
+            let mut operations = report.iter().flat_map(|it| &it.operations);
+            let is_ordered = operations.any(|it| it.group.as_ref().is_some_and(|group| *group == name.as_str()));
+            let verb = if is_ordered { ByHand::Restart } else { ByHand::Repair };
+            let outcome = restart(&self.orders, &name, verb, self.reports.clone()).await;
+            if let Some((pid, cause)) = pid.zip(outcome.clone().err().flatten().filter(|it| REPAIR_WAITS.is(it))) {
+                verdicts::record(&name, pid, Subject::Repair, Check::Failed(cause), REPORTED);
+            }
+            if outcome.is_ok() {
                 info!(instance = %name, "{name} was restarted for a repair: {reason}");
                 if let Reason::QueuesDiffer(cause) | Reason::TimersAhead(cause) = reason {
                     self.history.insert(name, (cause, Instant::now()));
@@ -77,23 +92,26 @@ impl Task for Repairs {
     }
 }
 
-/// Returns whether the roll-out has restarted an instance.
+/// Has the roll-out restart an instance. The error has its refusal, if it has named one.
 async fn restart(
     orders: &mpsc::Sender<Order>,
     name: &InstanceName,
+    verb: ByHand,
     mut reports: watch::Receiver<Option<Arc<HostReport>>>,
-) -> bool {
-    let wanted = Wanted { instance: name.clone(), verb: ByHand::Restart, now: false, wait: false, to: None };
+) -> Result<(), Option<Cause>> {
+    let wanted = Wanted { instance: name.clone(), verb, now: false, wait: false, to: None };
     let (progress, mut told) = mpsc::unbounded_channel();
     // The roll-out ends only with the agent.
     let _ = orders.send(Order { wanted, progress }).await;
-    let is_done = async {
+    let outcome = async {
         while let Some(progress) = told.recv().await {
-            if matches!(progress, Progress::Done(_)) {
-                return true;
+            match progress {
+                Progress::Done(_) => return Ok(()),
+                Progress::Refused(cause) => return Err(Some(cause)),
+                Progress::Says(_) | Progress::Waits(..) => {}
             }
         }
-        false
+        Err(None)
     };
     let waits = |report: &Option<Arc<HostReport>>| {
         let own = report.iter().flat_map(|it| &it.instances).find(|it| it.instance == *name);
@@ -102,7 +120,7 @@ async fn restart(
     // The roll-out drops a waiting order with its receiver.
     tokio::select! {
         biased;
-        is_done = is_done => is_done,
-        _ = reports.wait_for(waits) => false,
+        outcome = outcome => outcome,
+        _ = reports.wait_for(waits) => Err(None),
     }
 }

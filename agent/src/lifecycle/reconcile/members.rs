@@ -106,6 +106,7 @@ fn tell_checks(instance: &Instance, report: &mut InstanceReport) {
     if let Some(Check::Failed(cause)) = &report.checks.successor {
         report.warnings.push(cause.clone());
     }
+    report.warnings.extend(report.pid.and_then(|pid| verdicts::recent_failure(&report.instance, pid, Subject::Repair)));
 }
 
 impl<S: Supervisor> Reconciler<S> {

@@ -35,7 +35,10 @@ use rocketmq_agent_domain::{
         turn::{Phase, Turn, Verb},
     },
     rocketmq::online::PERMISSION,
-    rollout::{Act, Facts, InstanceRef, Record, Stop, Turns, asks, endpoints, holds, resumed, step},
+    rollout::{
+        Act, Facts, InstanceRef, Record, Stop, Turns, asks, endpoints, failed_by_order, holds, leaving_slaves, resumed,
+        step,
+    },
     vocabulary::{Cause, Fact, HostName, InstanceName, Role, Timestamp},
 };
 use std::{
@@ -101,7 +104,7 @@ pub fn spawn(
     let record = read(&path).and_then(resumed);
     let turns = record.iter().map(|it| {
         info!(instance = %it.instance, "{}: goes on: it {}", it.instance, it.phase);
-        (it.instance.clone(), Turn { verb: it.verb, phase: it.phase, since: it.since, waits: None })
+        (it.instance.clone(), it.turn())
     });
     // The first report must show the turn already, so that no other host moves.
     let holds = holds(record.as_ref(), &goals.borrow().order);
@@ -113,7 +116,7 @@ pub fn spawn(
     // Accept only answers made after this agent announced its turn.
     let peers = peers.with_patience(Patience { fresh: Duration::ZERO, ..Patience::default() });
     let (client, orders, looked) = (Client::new(TIMEOUT), (orders, Orders::default()), Instant::now());
-    let (heard, shutdowns, topics, downgrades, refusals) = Default::default();
+    let (heard, shutdowns, leaving, topics, downgrades, refusals) = Default::default();
     let task = Task {
         path,
         record,
@@ -124,6 +127,7 @@ pub fn spawn(
         client,
         heard,
         shutdowns,
+        leaving,
         topics,
         downgrades,
         refusals,
@@ -147,6 +151,8 @@ struct Task {
     heard: BTreeMap<HostName, (Timestamp, Instant)>,
     /// When each host last reported that it shuts down.
     shutdowns: BTreeMap<HostName, Instant>,
+    /// For each host: when it last reported, and its slaves whose masters must go on alone.
+    leaving: BTreeMap<HostName, (Instant, Vec<InstanceName>)>,
     topics: sole_topics::Looks,
     downgrades: downgrades::Downgrades,
     /// Why a master's handover was refused.
@@ -173,11 +179,12 @@ impl Task {
         }
         let said = self.slaves.others().await;
         self.looked = Instant::now();
-        said.values().filter_map(Fact::known).for_each(|report| self.note_shutdown(report));
+        said.values().filter_map(Fact::known).for_each(|report| self.note_departures(report));
         said.values().filter_map(Fact::known).any(asks)
     }
 
-    fn note_shutdown(&mut self, report: &HostReport) {
+    fn note_departures(&mut self, report: &HostReport) {
+        self.leaving.insert(report.host.clone(), (Instant::now(), leaving_slaves(report).cloned().collect()));
         match report.shuts_down() {
             true => self.shutdowns.insert(report.host.clone(), Instant::now()),
             false => self.shutdowns.remove(&report.host),
@@ -216,7 +223,7 @@ impl Task {
         };
         if self.record.is_none() {
             facts.sole_topics = self.topics.look(&self.client, &goal.desired, &facts).await;
-            self.orders.1.warn(&facts.sole_topics);
+            self.orders.1.warn(failed_by_order(&facts));
         }
         let outcome = step(self.record.clone(), &facts, &self.turns.borrow().turns);
         let changed = outcome.record.as_ref().map(|it| it.phase) != self.record.as_ref().map(|it| it.phase);
@@ -242,7 +249,7 @@ impl Task {
         let mut hosts = self.peers.cluster(own).await.hosts;
         for view in hosts.iter_mut().filter(|view| view.host != own.host && view.unknown_since.is_none()) {
             let Some(report) = &view.report else { continue };
-            self.note_shutdown(report);
+            self.note_departures(report);
             let heard = self.heard.entry(view.host.clone()).or_insert((report.at, Instant::now()));
             if heard.0 != report.at {
                 *heard = (report.at, Instant::now());
@@ -263,7 +270,16 @@ impl Task {
         self.orders.1.add_to(&mut next);
         let recent = self.shutdowns.iter().filter(|(_, at)| at.elapsed() < reboot::REMEMBERED);
         next.shutdowns = recent.map(|(host, _)| host.clone()).collect();
-        let is_news = |before: &Turns| before.holds != next.holds || before.shutdowns != next.shutdowns;
+        for (host, (_, slaves)) in self.leaving.iter().filter(|(_, (at, _))| at.elapsed() < reboot::REMEMBERED) {
+            slaves
+                .iter()
+                .for_each(|name| _ = next.leaving_slaves.entry(name.clone()).or_default().insert(host.clone()));
+        }
+        let is_news = |before: &Turns| {
+            before.holds != next.holds
+                || before.shutdowns != next.shutdowns
+                || before.leaving_slaves != next.leaving_slaves
+        };
         let is_news = is_news(&self.turns.borrow());
         self.turns.send_if_modified(|turns| {
             let differs = *turns != next;
@@ -302,6 +318,9 @@ fn log(before: Option<&Record>, after: Option<&Record>, turns: &BTreeMap<Instanc
     let waits = turns.get(name).and_then(|turn| turn.waits.as_ref()).map(|cause| format!(": {}", cause.what));
     let words = waits.unwrap_or_default();
     match after {
+        Some(record) if record.leaves_master_alone => {
+            info!(instance = %name, "{name}: {}{words}", record.turn().in_words());
+        }
         Some(record) => info!(instance = %name, "{name}: {}{words}", record.phase),
         None => info!(instance = %name, "{name}: its turn is over{words}"),
     }

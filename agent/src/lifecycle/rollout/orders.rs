@@ -8,7 +8,7 @@ use rocketmq_agent_domain::{
     },
     language::Text,
     operations::finding::NOT_ADOPTED,
-    rollout::{Record, SoleTopics, Stop, TurnOrder, Turns, finding::IN_FLIGHT},
+    rollout::{Record, Stop, TurnOrder, Turns, finding::IN_FLIGHT},
     vocabulary::{Cause, HostName, InstanceName, Role, Timestamp, cause},
 };
 use serde::{Deserialize, Serialize};
@@ -25,13 +25,16 @@ pub enum ByHand {
     Start,
     /// Have another member of its group elected as master. A placed master is only drained, for a promotion.
     HandOver,
+    /// A restart that the agent asks for itself. No terminal can order it.
+    #[serde(skip)]
+    Repair,
 }
 
 impl ByHand {
     /// Returns the word that people type.
     pub fn word(self) -> &'static str {
         match self {
-            ByHand::Restart => "restart",
+            ByHand::Restart | ByHand::Repair => "restart",
             ByHand::Stop => "stop",
             ByHand::Start => "start",
             ByHand::HandOver => "hand over",
@@ -40,7 +43,7 @@ impl ByHand {
 
     fn done(self, name: &InstanceName) -> Text {
         match self {
-            ByHand::Restart => text!("{name} was restarted", "{name} 已重启"),
+            ByHand::Restart | ByHand::Repair => text!("{name} was restarted", "{name} 已重启"),
             ByHand::Stop => text!("{name} was stopped", "{name} 已停止"),
             ByHand::Start => text!("{name} is running", "{name} 在运行"),
             ByHand::HandOver => text!("{name} has another master", "{name} 已有另一个主节点"),
@@ -128,9 +131,9 @@ impl Orders {
         let verb = match wanted.verb {
             ByHand::Stop => Verb::Stop,
             ByHand::HandOver => Verb::HandOver,
-            ByHand::Restart | ByHand::Start => Verb::Restart,
+            ByHand::Restart | ByHand::Repair | ByHand::Start => Verb::Restart,
         };
-        Some(TurnOrder { instance: wanted.instance.clone(), verb })
+        Some(TurnOrder { instance: wanted.instance.clone(), verb, is_repair: wanted.verb == ByHand::Repair })
     }
 
     /// Returns the host whose member a person wants as the next master.
@@ -139,10 +142,8 @@ impl Orders {
     }
 
     /// Names the topics whose sends the order at the gate will fail.
-    pub fn warn(&self, topics: &SoleTopics) {
-        if let Some((order, (cause, _))) =
-            self.gated.as_ref().and_then(|it| Some((it, topics.get(&it.wanted.instance)?)))
-        {
+    pub fn warn(&self, topics: Option<&Cause>) {
+        if let Some((order, cause)) = self.gated.as_ref().zip(topics) {
             order.tell(Progress::Says(text!("warning: {}", "警告：{}", in_words(cause))));
         }
     }
@@ -172,7 +173,7 @@ impl Orders {
             return order.tell(Progress::Refused(cause));
         }
         match (verb, instance.pid) {
-            (ByHand::Restart, None) => {
+            (ByHand::Restart | ByHand::Repair, None) => {
                 let what = text!("{name} is not running", "{name} 没有运行");
                 return order.refuse(
                     "not-running",
@@ -181,7 +182,7 @@ impl Orders {
                 );
             }
             (ByHand::HandOver, _) if instance.role != Role::Master => return order.done(),
-            (ByHand::Restart | ByHand::Stop | ByHand::HandOver, Some(_)) if !now => {
+            (ByHand::Restart | ByHand::Repair | ByHand::Stop | ByHand::HandOver, Some(_)) if !now => {
                 if let Some(other) = &self.gated {
                     let (verb, other) = (other.wanted.verb.word(), &other.wanted.instance);
                     let what = text!(
@@ -214,7 +215,7 @@ impl Orders {
             match order.wanted.verb {
                 ByHand::Start if *reports < 2 => drop(turns.start.insert(name)),
                 // Another master is always elected through the gate.
-                ByHand::Start | ByHand::HandOver => {}
+                ByHand::Start | ByHand::HandOver | ByHand::Repair => {}
                 ByHand::Restart | ByHand::Stop => drop(turns.stop.insert(name, Stop { pid: *pid, stays })),
             }
         }
@@ -228,7 +229,7 @@ impl Orders {
             it.is_ready() && it.pid != self.gated_pid && !moves
         };
         let is_met = |Order { wanted, .. }: &mut Order| {
-            wanted.verb == ByHand::Restart
+            matches!(wanted.verb, ByHand::Restart | ByHand::Repair)
                 && own.instances.iter().any(|it| it.instance == wanted.instance && is_renewed(it))
         };
         if let Some(order) = self.gated.take_if(is_met) {
@@ -249,7 +250,7 @@ impl Orders {
                 // Do not wait for it to be ready: a failed partner may be why the gate was skipped.
                 ByHand::Restart => seen.pid.is_some() && seen.pid != it.pid && seen.answers,
                 ByHand::Start => it.reports >= 2 && seen.answers,
-                ByHand::HandOver => true,
+                ByHand::HandOver | ByHand::Repair => true,
             };
             if is_over {
                 it.order.done();

@@ -64,6 +64,10 @@ meanings! {
         "A slave's queues have messages that its master's queues lack. The master may have lost files of its queues." => "从节点的队列里有主节点的队列所没有的消息。主节点可能丢失了队列文件。",
         "Consumers cannot read these messages. The agent keeps the queues of both members." => "消费者读不到这些消息。agent 会保留两个成员的队列。",
         "Run `rocketmq-agent group switchover GROUP` to deliver them. If you deleted the topics, run `rocketmq-agent store resync GROUP` on the slave's host." => "运行 `rocketmq-agent group switchover GROUP` 来投递它们。如果你删除过这些主题，请在从节点的主机上运行 `rocketmq-agent store resync GROUP`。";
+    "repair-waits":
+        "The agent must restart a slave to repair it, but the master cannot go on alone, and a drain would fail sends." => "agent 需要重启从节点来修复它，但主节点不能独自继续，而排空会让发送失败。",
+        "Until the restart, the slave is no good copy: its other findings say why. The restart fails the named sends for about a minute." => "重启之前，这个从节点不是完好的副本，原因见它的其他问题。重启会让所列的发送失败约一分钟。",
+        "Run `rocketmq-agent restart INSTANCE` on the slave's host. If the cluster has another master, `rocketmq-agent topic copy` avoids the failed sends." => "在从节点的主机上运行 `rocketmq-agent restart INSTANCE`。如果集群还有别的主节点，`rocketmq-agent topic copy` 可以避免发送失败。";
     "replaced":
         "Another host took over this host's place while it was down." => "这台主机离开期间，别的主机接替了它。",
         "Two masters would serve one group under one name, and its messages would be split between them." => "两个主节点会以同一个名字服务同一个组，消息会被分到两边。",

@@ -116,7 +116,13 @@ fn a_running_host_is_replaced_only_when_its_slave_has_sent_everything() {
 
 #[test]
 fn a_switchover_promotes_only_after_the_drain() {
-    let drained = Turn { verb: turn::Verb::HandOver, phase: Phase::Drained, since: Timestamp(0), waits: None };
+    let drained = Turn {
+        verb: turn::Verb::HandOver,
+        phase: Phase::Drained,
+        since: Timestamp(0),
+        waits: None,
+        leaves_master_alone: false,
+    };
     let begin = || three_hosts(Some(Aim::Switchover((group(), vm(3)))), Edit::Nothing);
     sweep(begin, goes_on, |scene| scene.instance(2, "broker-b").rollout = Some(drained.clone()));
 }
@@ -143,7 +149,13 @@ fn no_preview_accepts_a_slave_that_lacks_messages() {
 fn no_host_can_reboot_while_another_one_restarts_a_broker() {
     let begin = || {
         let mut scene = three_hosts(None, Edit::Nothing);
-        let turn = Turn { verb: turn::Verb::Restart, phase: Phase::Draining, since: Timestamp(0), waits: None };
+        let turn = Turn {
+            verb: turn::Verb::Restart,
+            phase: Phase::Draining,
+            since: Timestamp(0),
+            waits: None,
+            leaves_master_alone: false,
+        };
         slave(&mut scene).rollout = Some(turn);
         scene
     };

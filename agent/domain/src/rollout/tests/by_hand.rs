@@ -6,7 +6,7 @@ impl World {
     pub(super) fn wish(&mut self, at: usize, which: usize, verb: Verb) {
         let agent = &mut self.agents[at];
         let instance = agent.truth.instances[which % agent.truth.instances.len()].instance.clone();
-        agent.wish = Some(TurnOrder { instance, verb });
+        agent.wish = Some(TurnOrder { instance, verb, is_repair: false });
     }
 
     fn nothing_is_due(&mut self) {

@@ -58,7 +58,13 @@ fn a_slave_restarts_while_its_master_is_drained_and_nothing_else_moves() {
         moved.clone_from(&world.moved);
     }
     assert!(world.is_over());
-    let said = Turn { verb: Verb::Lend, phase: Phase::Draining, since: Timestamp::default(), waits: None };
+    let said = Turn {
+        verb: Verb::Lend,
+        phase: Phase::Draining,
+        since: Timestamp::default(),
+        waits: None,
+        leaves_master_alone: false,
+    };
     assert_eq!(said.in_words(), "is being drained while its slave restarts");
 }
 
@@ -145,7 +151,7 @@ fn agents_that_are_killed_at_any_point_go_on_or_give_the_writers_back() {
 fn stops_before_a_handover(phase: Phase) -> usize {
     let mut world = World::new(2);
     world.agents.iter_mut().flat_map(|it| &mut it.truth.instances).for_each(|it| it.restart_pending = false);
-    let order = |verb| Some(TurnOrder { instance: "broker-a".parse().unwrap(), verb });
+    let order = |verb| Some(TurnOrder { instance: "broker-a".parse().unwrap(), verb, is_repair: false });
     world.agents[SLAVE].wish = order(Verb::Restart);
     world.until("the master leaves the route", |it| it.phase(MASTER) == Some(phase));
     world.agents[MASTER].wish = order(Verb::HandOver);

@@ -300,7 +300,7 @@ impl World {
         agent.record = agent.record.take().and_then(resumed);
         agent.turns.clear();
         if let Some(record) = &agent.record {
-            let turn = Turn { verb: record.verb, phase: record.phase, since: Timestamp::default(), waits: None };
+            let turn = Turn { since: Timestamp::default(), ..record.turn() };
             agent.turns.insert(record.instance.clone(), turn);
         }
     }
