@@ -1,7 +1,7 @@
 //! Decides what becomes of the differences between a running slave's queues and its master's: when they are compared, which
 //! topics the slave drops at once, and what is left for a restart or a person. Pure.
 
-use super::queues::{Difference, Kind};
+use super::queues::{Difference, Kind, Tables};
 use crate::vocabulary::Cause;
 use std::{collections::BTreeSet, time::Duration};
 
@@ -60,6 +60,12 @@ pub fn deleted_topics(found: &[Difference]) -> impl Iterator<Item = &[Difference
     found.chunk_by(|one, other| one.topic == other.topic).filter(|all| all.iter().all(|it| it.kind == Kind::Deleted))
 }
 
+/// Returns whether a queue can stay on the slave until its next start: no client reaches a topic that the master lacks.
+/// The queue differs again when somebody creates the topic.
+pub fn is_dormant(it: &Difference, master: &Tables) -> bool {
+    it.kind == Kind::Deleted && !master.topics.contains(&it.topic)
+}
+
 /// Returns whether a member drops such a topic now. `ends` are those of its master's queues, asked after the comparison.
 pub fn may_delete(is_slave: bool, ends: &[i64]) -> bool {
     is_slave && ends.iter().all(|end| *end <= 0)
@@ -115,5 +121,11 @@ mod tests {
         let [same, other] = ["A", "B"].map(|topic| cause("queues-differ", topic, ""));
         let lasts = [None, Some((&other, SECOND)), Some((&same, SECOND * 3599)), Some((&same, SECOND * 3600))];
         assert_eq!(lasts.map(|last| may_restart(&same, last)), [true, true, false, true]);
+    }
+
+    #[test]
+    fn a_deleted_topic_needs_no_restart_until_it_is_made_again() {
+        let master = Tables { topics: ["Again".to_owned()].into(), ..Tables::default() };
+        assert_eq!(["Gone", "Again"].map(|it| is_dormant(&difference(it, 0, Kind::Deleted), &master)), [true, false]);
     }
 }

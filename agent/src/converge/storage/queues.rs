@@ -15,7 +15,7 @@ use crate::{
 use rocketmq_agent_domain::{
     admission::{
         finding::QUEUES_DIFFER,
-        queue_repair::{Comparisons, deleted_topics, may_delete},
+        queue_repair::{Comparisons, deleted_topics, is_dormant, may_delete},
         queues::{Difference, are_plain, warnings},
     },
     desired::{Instance, Partner},
@@ -88,16 +88,19 @@ impl Watch {
         let end = self.comparisons.end(dispatched(&own.runtime_info().await?));
         let (Some(end), Some(store)) = (end, &instance.launch.store) else { return Ok(()) };
         let log = LocalLog::new(store.commit_log.clone(), jvm.inputs.account);
-        let Some(found) = self.log.compare_queues(&log, &store.root, end).await? else { return Ok(()) };
-        let mut left = self.comparisons.confirm(&found.differences, found.queues, stamp, self.began.elapsed());
+        let Some(mut found) = self.log.compare_queues(&log, &store.root, end).await? else { return Ok(()) };
+        let mut dropped = Vec::new();
         let master = Broker::new(&jvm.client, master.address.to_string(), TIMEOUT);
         for queues in deleted_topics(&found.differences) {
-            // The slaves of some releases refuse. Their restart repairs the topic.
+            // The slaves of some releases refuse. Their next start repairs the topic.
             if delete(jvm, &own, &master, queues).await.unwrap_or(false) {
                 info!(instance = %jvm.name, "{}: deleted the queues of {}, as its master has", jvm.name, queues[0].topic);
-                left.retain(|it| it.topic != queues[0].topic);
+                dropped.push(queues[0].topic.clone());
             }
         }
+        found.differences.retain(|it| !is_dormant(it, &found.tables));
+        let mut left = self.comparisons.confirm(&found.differences, found.queues, stamp, self.began.elapsed());
+        left.retain(|it| !dropped.contains(&it.topic));
         let (note, shown) = (queues::note(&instance.launch), (jvm.pid, warnings(&left, jvm.name.as_str())));
         let check = match shown.1.first() {
             Some(cause) => Check::Failed(cause.clone()),
