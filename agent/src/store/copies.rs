@@ -99,6 +99,26 @@ fn keep_all(goal: &Desired, owner: Option<Account>) -> Result<(), FileError> {
 /// # Errors
 /// A file cannot be read or written.
 pub fn keep(launch: &Launch, account: Option<Account>, now: Timestamp, is_asked: bool) -> Result<(), FileError> {
+    copy(launch, account, now, if is_asked { Occasion::Order } else { Occasion::Routine })
+}
+
+/// Copies the files of a stopped broker after the agent has removed entries on purpose. They then count as no loss. A
+/// loss that was found before stays.
+///
+/// # Errors
+/// A file cannot be read or written.
+pub fn keep_edited(launch: &Launch, account: Option<Account>) -> Result<(), FileError> {
+    if lost_tables::has_loss(launch) { Ok(()) } else { copy(launch, account, clock::now(), Occasion::Edit) }
+}
+
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Occasion {
+    Routine,
+    Order,
+    Edit,
+}
+
+fn copy(launch: &Launch, account: Option<Account>, now: Timestamp, occasion: Occasion) -> Result<(), FileError> {
     let Some(store) = &launch.store else { return Ok(()) };
     let (folder, exported) = (folder(launch), exported::folder(launch));
     // The export belongs to the agent itself.
@@ -109,12 +129,13 @@ pub fn keep(launch: &Launch, account: Option<Account>, now: Timestamp, is_asked:
         let Some((file, written)) = open(&path, account)? else { continue };
         let copies = copies(launch, name)?;
         if let Some((at, copy)) = copies.last() {
-            let is_early = !is_asked && now < *at + EVERY;
+            let is_early = occasion == Occasion::Routine && now < *at + EVERY;
             // Earlier checks have compared an older file.
             let is_compared = is_early && written + 3 * LOOK < now;
             if *at >= written
                 || is_compared
-                || lost_tables::has_lost(launch, (name, table), copy, (&file, written), now)?
+                || occasion != Occasion::Edit
+                    && lost_tables::has_lost(launch, (name, table), copy, (&file, written), now)?
                 || is_early
             {
                 continue;

@@ -21,7 +21,7 @@ impl Deletions {
         if self.0.get(&launch.instance) != Some(&began) {
             let running = Tables { metadata: Metadata::of(broker).await?, offsets: broker.consumer_offsets().await? };
             self.0.extend(lost_tables::is_whole(launch, running)?.then(|| (launch.instance.clone(), began)));
-        } else if lost_tables::since(launch).is_some() && broker.runtime_info().await.is_ok() && start()? == began {
+        } else if lost_tables::has_loss(launch) && broker.config().await.is_ok() && start()? == began {
             lost_tables::note_deletion(launch)?;
         }
         Ok(())

@@ -86,14 +86,20 @@ pub(super) fn note_deletion(launch: &Launch) -> Result<(), FileError> {
     })
 }
 
-/// Returns whether a running broker has the bulk of each table's newest copy.
+/// Returns whether a running broker has the bulk of each table's newest copy, apart from what is known to be deleted.
 pub(super) fn is_whole(launch: &Launch, mut running: Tables) -> Result<bool, FileError> {
     let names = |it: &Tables| -> [BTreeSet<String>; 3] {
         let readers = it.offsets.keys().map(|it| counted(OFFSETS, it).to_owned()).collect();
         [it.metadata.topics.keys().cloned().collect(), it.metadata.groups.keys().cloned().collect(), readers]
     };
     running.retain(|file, name| is_of_users(launch, file, name));
-    let before = names(&at(launch, Timestamp(u64::MAX))?);
+    let mut before = at(launch, Timestamp(u64::MAX))?;
+    let deleted = FILES.map(|file| (file, Lost::read(&note(launch, file)).filter(|it| it.is_deletion)));
+    before.retain(|file, name| {
+        let mut notes = deleted.iter().filter(|it| it.0 == file).flat_map(|it| &it.1);
+        !notes.any(|it| it.names.contains(counted(file, name)))
+    });
+    let before = names(&before);
     Ok(before.iter().zip(names(&running)).all(|(before, now)| topics::lost(before, &now).is_none()))
 }
 
@@ -163,6 +169,11 @@ pub fn cause(launch: &Launch, in_words: impl Fn(Timestamp) -> String) -> Option<
 /// Returns since when a broker lacks many topics, consumer groups or offsets; `None` if it lacks none.
 pub fn since(launch: &Launch) -> Option<Timestamp> {
     earliest(&notes(launch))
+}
+
+/// Returns whether a broker lacks entries that nobody is known to have deleted.
+pub fn has_loss(launch: &Launch) -> bool {
+    notes(launch).iter().any(|it| !it.is_deletion)
 }
 
 fn earliest(notes: &[Lost]) -> Option<Timestamp> {
@@ -236,7 +247,7 @@ pub fn accept(launch: &Launch) -> Result<(), FileError> {
 #[allow(clippy::unwrap_used)]
 mod tests {
     use super::*;
-    use crate::store::copies::{keep, launch_for_tests};
+    use crate::store::copies::{keep, keep_edited, launch_for_tests};
     use rocketmq_agent_domain::vocabulary::Line;
 
     /// Writes a broker's file, and returns what is told after the next look.
@@ -266,6 +277,7 @@ mod tests {
         assert!(!is_whole(&launch, Tables::default()).unwrap());
         note_deletion(&launch).unwrap();
         assert!(look(&[], 1002).unwrap().contains("were deleted"));
+        assert!(is_whole(&launch, Tables::default()).unwrap(), "so the next deletion after a restart is one too");
         assert_eq!(look(&[], 5000), None);
         assert_eq!(copies(&launch, OFFSETS).unwrap().len(), 2, "the copies go on, and the earlier one stays");
     }
@@ -291,5 +303,15 @@ mod tests {
         assert!(look(&["A"], 9002).is_some());
         accept(&launch).unwrap();
         assert_eq!(look(&["A"], 9003), None);
+    }
+
+    #[test]
+    fn offsets_that_the_agent_has_removed_are_no_loss() {
+        let home = tempfile::tempdir().unwrap();
+        let (launch, none) = (launch_for_tests(home.path()), r#"{"offsetTable":{}}"#);
+        told_of(&launch, OFFSETS, r#"{"offsetTable":{"T@a":{0:1},"T@b":{0:1},"T@c":{0:1}}}"#, 1000);
+        fs::write(home.path().join("store/config").join(OFFSETS), none).unwrap();
+        keep_edited(&launch, None).unwrap();
+        assert_eq!(told_of(&launch, OFFSETS, none, crate::host::clock::now().0 / 1000 + 5), None);
     }
 }

@@ -4,7 +4,7 @@ use super::seeker::Seeker;
 use crate::{
     cluster::sync::{LinkError, PairError, QueueComparison, RemoteLog},
     host::{clock, presence},
-    store::{delivered, queues::Replacement},
+    store::{copies, delivered, queues::Replacement},
 };
 use anyhow::bail;
 use rocketmq_agent_domain::{
@@ -42,6 +42,7 @@ impl Seeker<'_> {
             found.differences.iter().filter(|it| it.own.offsets.end > 0).map(|it| it.topic.as_str()).collect();
         if !topics.is_empty() {
             delivered::replace(store, self.admission.account, &topics, &found.tables.offsets)?;
+            copies::keep_edited(self.launch, self.admission.account)?;
         }
         let now = clock::now();
         for difference in found.differences {
