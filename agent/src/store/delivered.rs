@@ -126,7 +126,7 @@ pub fn replace(
     as_broker(store, account, || change(&store.join(CONSUMED), edit))
 }
 
-fn as_broker<T: Send>(
+pub(super) fn as_broker<T: Send>(
     store: &Path,
     account: Option<Account>,
     work: impl FnOnce() -> Result<T, FileError> + Send,
@@ -135,7 +135,7 @@ fn as_broker<T: Send>(
 }
 
 /// Returns the content of a file; nothing if it is missing.
-fn bytes(path: &Path) -> Result<Vec<u8>, FileError> {
+pub(super) fn bytes(path: &Path) -> Result<Vec<u8>, FileError> {
     let read = untrusted::if_there(untrusted::read(path, LONGEST));
     Ok(read.map_err(files::failed(files::Doing::Read, path))?.unwrap_or_default())
 }

@@ -14,6 +14,7 @@ pub mod divergence;
 mod dledger_queues;
 pub mod elected;
 pub mod exported;
+pub mod final_tables;
 pub mod first_topics;
 pub mod lost_tables;
 pub mod mark;

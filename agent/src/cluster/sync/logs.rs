@@ -7,6 +7,7 @@
 //! | `GET /log/GROUP/hashes?from=…&to=…` | SHA-256 of each chunk, 32 bytes each |
 //! | `GET /log/GROUP/bytes?from=…&to=…` | the bytes |
 //! | `GET /log/GROUP/delivered` | [`Delivered`] |
+//! | `GET /log/GROUP/tables` | [`FinalTables`], or `null` |
 //! | `POST /log/GROUP/queues` | what the body asks about its queues |
 //! | `POST /log/GROUP/cut?at=…` | restarts the slave, which cuts off an incomplete message that begins there |
 //! | `POST /log/GROUP/rejoin` | restarts the slave, which is compared first |
@@ -29,7 +30,8 @@ use crate::{
         binds, branches,
         commit_log::{LocalLog, Log, LogError, PIECE, Source},
         delivered::Delivered,
-        mark, rewind, scrub,
+        final_tables::FinalTables,
+        lost_tables, mark, rewind, scrub,
     },
     supervise::{
         has_open_store,
@@ -193,6 +195,15 @@ impl Logs {
         let Some(store) = self.member(group, from)?.launch.store else { return Ok(Delivered::default()) };
         let _turn = self.turn.lock().await;
         Delivered::read(&store.root, self.account).map_err(|error| failed(chain(&error)))
+    }
+
+    /// Tables in RocksDB are in no such files, and tables with a loss must not replace good ones.
+    pub(super) async fn tables(&self, group: &str, from: &HostName) -> Result<Option<FinalTables>, Refusal> {
+        let Instance { launch, broker, .. } = self.member(group, from)?;
+        let are_sound = broker.is_some_and(|it| !it.has_tables_in_rocksdb()) && !lost_tables::has_loss(&launch);
+        let Some(store) = launch.store.filter(|_| are_sound) else { return Ok(None) };
+        let _turn = self.turn.lock().await;
+        FinalTables::read(&store.root, self.account).map_err(|error| failed(chain(&error)))
     }
 
     /// Reads for one request at a time, and not faster than the limit.

@@ -2,11 +2,12 @@
 
 use super::seeker::Seeker;
 use crate::{
+    cluster::sync::RemoteLog,
     host::{files, presence},
     replicas::resend,
     store::{
         commit_log::{self, Filled, LogError, PIECE, boundary, fill},
-        delivered, divergence, elected, master_tables,
+        copies, delivered, divergence, elected, master_tables,
     },
 };
 use rocketmq_agent_domain::{
@@ -54,14 +55,7 @@ impl Seeker<'_> {
             }
             Repair::CutSlave(host, at) => self.log_on(&host)?.cut(at).await?,
             Repair::Truncate(fork, queues) => self.truncate(fork, &queues).await?,
-            Repair::Deliveries(host) => {
-                let (log, account) = (self.log_on(&host)?, self.admission.account);
-                if let Err(error) =
-                    async { anyhow::Ok(log.delivered().await?.carry_to(&self.store.root, account)?) }.await
-                {
-                    warn!(instance = %name, "{name} may deliver the messages of the last minute again: {error:#}");
-                }
-            }
+            Repair::Deliveries(host) => self.succeed(self.log_on(&host)?).await,
             Repair::History(host, range) => self.fetch_history(&host, range).await?,
             Repair::Queues { host, end, is_resync } => {
                 self.repair_queues(&host, end, is_resync).await.inspect_err(|error| {
@@ -107,6 +101,27 @@ impl Seeker<'_> {
         // The broker builds its queues by its topics' settings, and 5.x copies those only after a minute.
         self.take_tables();
         Ok(())
+    }
+
+    /// Takes the tables and positions of a stopped master with the same log. Without them, messages only come again.
+    async fn succeed(&self, master: &RemoteLog) {
+        let (name, store, account) = (self.name(), &self.store.root, self.admission.account);
+        let tables = async {
+            let tables = master.final_tables().await?;
+            if tables.map(|it| it.replace_those_of(store, account)).transpose()? == Some(true) {
+                // The copies from the running master would bring deleted entries back.
+                master_tables::forget(self.launch)?;
+                copies::keep_edited(self.launch, account)?;
+                info!(instance = %name, "{name}: takes the topics, consumer groups and offsets of its former master");
+            }
+            anyhow::Ok(())
+        };
+        if let Err(error) = tables.await {
+            warn!(instance = %name, "{name} may undo the last changes of topics and consumer groups: {error:#}");
+        }
+        if let Err(error) = async { anyhow::Ok(master.delivered().await?.carry_to(store, account)?) }.await {
+            warn!(instance = %name, "{name} may deliver the messages of the last minute again: {error:#}");
+        }
     }
 
     /// Gives the new store of an elected member its master's tables. It may be elected before its broker has copied them.

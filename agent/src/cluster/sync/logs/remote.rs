@@ -5,6 +5,7 @@ use crate::{
     store::{
         commit_log::{Hash, Log, LogError, Source},
         delivered::Delivered,
+        final_tables::FinalTables,
     },
 };
 use bytes::Bytes;
@@ -85,6 +86,14 @@ impl RemoteLog {
     /// The host did not answer, or has an older agent.
     pub async fn delivered(&self) -> Result<Delivered, LinkError> {
         serde_json::from_slice(&self.ask(Method::GET, "/delivered").await?).map_err(LinkError::Nonsense)
+    }
+
+    /// Returns the tables with which the member has closed its store.
+    ///
+    /// # Errors
+    /// The host did not answer, has an older agent, or the tables exceed the length of an answer.
+    pub async fn final_tables(&self) -> Result<Option<FinalTables>, LinkError> {
+        serde_json::from_slice(&self.ask(Method::GET, "/tables").await?).map_err(LinkError::Nonsense)
     }
 
     /// Restarts the slave, which then cuts off the incomplete message that begins at this offset.

@@ -28,6 +28,7 @@ pub(super) fn routes() -> Router<Peer> {
         .route("/log/{group}/hashes", get(hashes))
         .route("/log/{group}/bytes", get(bytes))
         .route("/log/{group}/delivered", get(delivered))
+        .route("/log/{group}/tables", get(tables))
         .route("/log/{group}/cut", post(cut))
         .route("/log/{group}/rejoin", post(rejoin))
         .route("/log/{group}/rewind", post(rewind))
@@ -43,6 +44,11 @@ async fn extent(State(peer): State<Peer>, Path(group): Path<String>) -> Result<R
 async fn delivered(State(peer): State<Peer>, Path(group): Path<String>) -> Result<Response, Refusal> {
     let (logs, from) = peer.logs()?;
     Ok(Json(logs.delivered(&group, &from).await?).into_response())
+}
+
+async fn tables(State(peer): State<Peer>, Path(group): Path<String>) -> Result<Response, Refusal> {
+    let (logs, from) = peer.logs()?;
+    Ok(Json(logs.tables(&group, &from).await?).into_response())
 }
 
 async fn hashes(
