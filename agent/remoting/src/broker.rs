@@ -188,6 +188,16 @@ impl Broker {
         self.endpoint.call(request).await.map(drop)
     }
 
+    /// Deletes a consumer group with its offsets (code 207). Only a deletion on its master justifies that.
+    ///
+    /// # Errors
+    /// See [`Client::call`].
+    pub async fn delete_group(&self, group: &str) -> Result<(), RemotingError> {
+        let request = Request::new(RequestCode::DeleteSubscriptionGroup).field("groupName", group);
+        // 4.x and 5.x name the option differently.
+        self.endpoint.call(request.field("removeOffset", true).field("cleanOffset", true)).await.map(drop)
+    }
+
     /// Returns the offset that the queue's next message will get (code 30). It is also 0 if the topic or queue does not
     /// exist.
     ///

@@ -18,6 +18,7 @@
 //! | 43 | GET_ALL_CONSUMER_OFFSET | broker | [`Broker::consumer_offsets`] |
 //! | 201 | GET_ALL_SUBSCRIPTIONGROUP_CONFIG | broker | [`Broker::subscription_groups`] |
 //! | 200 | UPDATE_AND_CREATE_SUBSCRIPTIONGROUP | broker | [`Broker::create_subscription_group`] |
+//! | 207 | DELETE_SUBSCRIPTIONGROUP | broker | [`Broker::delete_group`] |
 //! | 203, 208 | GET_CONSUMER_CONNECTION_LIST, GET_CONSUME_STATS | broker | [`Broker::consumers`], [`Broker::progress`] |
 //! | 202, 307 | GET_TOPIC_STATS_INFO, GET_CONSUMER_RUNNING_INFO | broker | [`Broker::last_send`], [`Broker::subscription`] |
 //! | 30, 31 | GET_MAX_OFFSET, GET_MIN_OFFSET | broker | [`Broker::max_offset`], [`Broker::min_offset`] |

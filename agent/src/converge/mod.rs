@@ -124,6 +124,7 @@ fn tasks_of(jvm: &Jvm, report: &InstanceReport, fenced: &watch::Sender<fences::R
         jvm.spawn(tasks, table::QUEUE_RESERVE, reserve::QueueReserve::default());
         jvm.spawn(tasks, table::METADATA, metadata::Provisioning::default());
         jvm.spawn(tasks, table::STANDBY_TABLES, metadata::standby::StandbyTables::default());
+        jvm.spawn(tasks, table::HANDOVER_TABLES, metadata::handover::HandoverTables::default());
         jvm.spawn(tasks, table::HIDDEN_TOPICS, metadata::outdated_topics::HiddenTopics::default());
         jvm.spawn(tasks, table::CANDIDATES, election::CandidateWatch);
         jvm.spawn(tasks, table::DISK_FAILOVER, election::DiskFailover);

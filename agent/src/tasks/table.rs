@@ -76,6 +76,8 @@ jobs! {
     METADATA: "metadata", Safeguard, Pause, 1_000..=10_000;
     /// Gives an elected master the tables of the one before it.
     STANDBY_TABLES: "standby-tables", Safeguard, Pause, 1_000..=4_000;
+    /// Keeps a slave's tables and offsets equal to those of its drained master.
+    HANDOVER_TABLES: "handover-tables", Safeguard, Pause, 1_000..=4_000;
     /// Restores the topics that a new master's table lacks.
     HIDDEN_TOPICS: "hidden-topics", Safeguard, Pause, 1_000..=60_000;
     /// Warns while no member could be elected without a loss.

@@ -12,7 +12,7 @@ use crate::{
     real::{LONG, poll, until},
     truth::application::Application,
 };
-use rocketmq_agent::rocketmq::remoting::{Broker, Perm, Request, RequestCode, TopicConfig};
+use rocketmq_agent::rocketmq::remoting::{Broker, Perm, TopicConfig};
 use rocketmq_agent_domain::health::fence::Fence;
 use std::time::{Duration, Instant};
 
@@ -54,9 +54,7 @@ impl Changes {
         for topic in [closed, TopicConfig::new(self.name("Shrunk"), 2)] {
             lab.wait(broker.create_topic(&topic)).unwrap();
         }
-        let request = Request::new(RequestCode::DeleteSubscriptionGroup).field("groupName", self.name("Leaver"));
-        let request = request.field("cleanOffset", true).field("removeOffset", true);
-        lab.wait(lab.client.call(broker.address(), request, Duration::from_secs(8))).unwrap();
+        lab.wait(broker.delete_group(&self.name("Leaver"))).unwrap();
         lab.wait(broker.set_offset(&self.name("Rewound"), &self.name("Read"), 0, 3)).unwrap();
     }
 

@@ -6,9 +6,19 @@
 //! it returns.
 
 use super::finding;
-use crate::vocabulary::{Cause, Timestamp};
+use crate::{
+    health::topics,
+    rocketmq::topics::is_group_of_users,
+    vocabulary::{Cause, Timestamp},
+};
 use serde::{Deserialize, Serialize};
-use std::{collections::BTreeMap, fmt::Display, net::SocketAddr, path::PathBuf, time::Duration};
+use std::{
+    collections::{BTreeMap, BTreeSet},
+    fmt::Display,
+    net::SocketAddr,
+    path::PathBuf,
+    time::Duration,
+};
 
 /// `TOPIC@GROUP` → queueId → the next message to consume, as `ConsumerOffsetManager` stores it (4.7.0-5.5.0).
 pub type Offsets = BTreeMap<String, BTreeMap<u32, i64>>;
@@ -125,6 +135,16 @@ impl Carried {
     }
 }
 
+/// Returns the consumer groups of which a slave has an entry or offsets, and its master neither. A master that lacks most
+/// groups at once may have lost its files, so the slave keeps them then.
+pub fn deleted_groups(slave: (&BTreeSet<String>, &Offsets), master: (&BTreeSet<String>, &Offsets)) -> BTreeSet<String> {
+    let [slave, master] = [slave, master].map(|(entries, offsets)| {
+        let readers = offsets.keys().filter_map(|entry| Some(entry.split_once('@')?.1.to_owned()));
+        entries.iter().cloned().chain(readers).filter(|it| is_group_of_users(it)).collect::<BTreeSet<_>>()
+    });
+    if topics::lost(&slave, &master).is_some() { BTreeSet::new() } else { &slave - &master }
+}
+
 #[cfg(test)]
 #[allow(clippy::unwrap_used)]
 mod tests {
@@ -190,5 +210,14 @@ mod tests {
                 prop_assert!(own[queue] < *to && *to <= end && slave[queue] == *to);
             }
         }
+    }
+
+    #[test]
+    fn a_slave_drops_only_groups_that_its_master_has_no_trace_of() {
+        let of = |groups: &[&str]| Offsets::from_iter(groups.iter().map(|it| (format!("T@{it}"), [(0, 1)].into())));
+        let (none, slave) = (BTreeSet::new(), of(&["Gone", "Kept", "Listed", "CID_RMQ_SYS_TRANS"]));
+        let dropped = deleted_groups((&none, &slave), (&["Listed".to_owned()].into(), &of(&["Kept"])));
+        assert_eq!(dropped, ["Gone".to_owned()].into());
+        assert_eq!(deleted_groups((&none, &slave), (&none, &of(&[]))), none, "it may have lost its files");
     }
 }

@@ -8,7 +8,7 @@ use crate::{
         Goal, Jvm, ProcessTask,
         metadata::{TIMEOUT, master},
     },
-    rocketmq::remoting::{Broker, RemotingError},
+    rocketmq::remoting::{Broker, RemotingError, SubscriptionGroup},
     tasks::Next,
 };
 use rocketmq_agent_domain::{
@@ -20,6 +20,9 @@ use rocketmq_agent_domain::{
 use std::time::{Duration, Instant};
 
 const AFFECTED: Version = Version::new(5, 5, 0);
+/// The reader of POP's checkpoints. It is no consumer group on any broker, so a slave refuses its offsets. An heir without
+/// them hands out every message again that has ever timed out (`PopReviveService`, 5.5.0).
+const REVIVER: &str = "CID_RMQ_SYS_REVIVE_GROUP";
 /// The shortest and the longest pause. RocketMQ's own are 10 s for an elected group and 60 s for another.
 const PAUSES: [Duration; 2] = [Duration::from_secs(10), Duration::from_secs(60)];
 /// Between these, the pause is so many times as long as the last copy took.
@@ -50,12 +53,20 @@ impl ProcessTask for OffsetCopy {
 
 /// Returns the master's offsets if the slave has all of them now. It refuses those of topics that it has not copied yet,
 /// and silently ignores those that a reset has pinned.
-async fn copy(master: &Broker, slave: &Broker, before: Option<Offsets>) -> Result<Option<Offsets>, RemotingError> {
+pub(in crate::converge) async fn copy(
+    master: &Broker,
+    slave: &Broker,
+    before: Option<Offsets>,
+) -> Result<Option<Offsets>, RemotingError> {
     let wanted = master.consumer_offsets().await?;
     if before.as_ref() == Some(&wanted) {
         return Ok(before);
     }
     let due = lacking(slave, &wanted).await?;
+    if due.iter().any(|((_, group, _), _)| group == REVIVER) {
+        // The slave drops the group with its next copy of the table, and keeps the offsets.
+        is_taken(slave.create_subscription_group(&SubscriptionGroup::new(REVIVER)).await)?;
+    }
     for ((topic, group, queue), offset) in &due {
         is_taken(slave.set_offset(group, topic, *queue, *offset).await)?;
     }

@@ -1,7 +1,8 @@
-//! Creates the topics, consumer groups and users that this host's brokers lack. It never deletes any.
+//! Creates the topics, consumer groups and users that this host's brokers lack. Only `handover` deletes, and only on a slave.
 
 mod declared;
 pub(super) mod former_masters;
+pub(super) mod handover;
 pub mod new_masters;
 pub(super) mod outdated_topics;
 pub(super) mod standby;
