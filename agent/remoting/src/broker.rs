@@ -9,7 +9,7 @@ use super::{
     properties,
     runtime_info::{EndsTable, RuntimeTable},
     subscription_group::GroupTable,
-    topic::TopicTable,
+    topic::{TopicList, TopicTable},
 };
 use bytes::Bytes;
 use rocketmq_agent_domain::rocketmq::topics::DrillTopic;
@@ -18,7 +18,10 @@ use serde::{
     Deserialize,
     de::{DeserializeOwned, IgnoredAny},
 };
-use std::{collections::BTreeMap, time::Duration};
+use std::{
+    collections::{BTreeMap, BTreeSet},
+    time::Duration,
+};
 
 /// A broker's address and the timeout of each request to it.
 #[derive(Debug, Clone)]
@@ -139,6 +142,14 @@ impl Broker {
         let request = Request::new(RequestCode::GetAllTopicConfig);
         let body: TopicTable = self.endpoint.read(request).await?;
         Ok(body.topic_config_table)
+    }
+
+    /// Returns the topics that the broker has made for itself (code 305).
+    ///
+    /// # Errors
+    /// Those of [`Client::call`], and [`RemotingError::Malformed`].
+    pub async fn system_topics(&self) -> Result<BTreeSet<String>, RemotingError> {
+        Ok(self.endpoint.read::<TopicList>(Request::new(RequestCode::GetSystemTopicListFromBroker)).await?.all)
     }
 
     /// Creates a topic (code 17). If the topic exists, the broker replaces its queue numbers and permission without a

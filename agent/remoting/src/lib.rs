@@ -13,6 +13,7 @@
 //! | 26 | GET_BROKER_CONFIG | broker | [`Broker::config`] |
 //! | 25 | UPDATE_BROKER_CONFIG | broker | [`Broker::update_config`] |
 //! | 21 | GET_ALL_TOPIC_CONFIG | broker | [`Broker::topics`] |
+//! | 305 | GET_SYSTEM_TOPIC_LIST_FROM_BROKER | broker | [`Broker::system_topics`] |
 //! | 15 | UPDATE_CONSUMER_OFFSET | broker | [`Broker::set_offset`] |
 //! | 17 | UPDATE_AND_CREATE_TOPIC | broker | [`Broker::create_topic`] |
 //! | 43 | GET_ALL_CONSUMER_OFFSET | broker | [`Broker::consumer_offsets`] |

@@ -115,12 +115,11 @@ impl NameServer {
     /// # Errors
     /// See [`NameServer::cluster_info`]. A NameServer with `enableAllTopicList=false` refuses.
     pub async fn topics(&self) -> Result<BTreeSet<String>, RemotingError> {
-        #[derive(Deserialize)]
-        struct List {
-            #[serde(rename = "topicList")]
-            all: BTreeSet<String>,
-        }
-        Ok(self.endpoint.read::<List>(Request::new(RequestCode::GetAllTopicListFromNameserver)).await?.all)
+        Ok(self
+            .endpoint
+            .read::<super::topic::TopicList>(Request::new(RequestCode::GetAllTopicListFromNameserver))
+            .await?
+            .all)
     }
 
     /// Returns the queues of each ordered topic, such as `broker-a:4;broker-b:4` (code 219). `None` if this NameServer never

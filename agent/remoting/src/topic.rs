@@ -99,6 +99,13 @@ impl TopicConfig {
     }
 }
 
+/// The body of the answers to codes 206 and 305.
+#[derive(Deserialize)]
+pub(super) struct TopicList {
+    #[serde(rename = "topicList")]
+    pub(super) all: std::collections::BTreeSet<String>,
+}
+
 /// The body of the answer to code 21.
 #[derive(Deserialize)]
 #[serde(rename_all = "camelCase")]

@@ -6,7 +6,7 @@ use crate::{
     config::{cluster::Cluster, settings::Settings},
     rocketmq::{
         downgrade,
-        unread::{in_words, uncounted, unread_on},
+        unread::{count, dead_letters, in_words, uncounted, unread_on},
     },
 };
 use rocketmq_agent_domain::{language::Text, register::document::Document, vocabulary::BrokerName};
@@ -25,12 +25,12 @@ impl Unread {
         let cluster = running::cluster(self.file.as_deref(), &settings)?;
         let mut left = false;
         for group in &self.groups {
-            let found = unread_on(group, &cluster.topology, &cluster.placement).await;
-            let found = found.map_err(|error| uncounted(group, &error))?;
+            let found = count(group, &cluster.topology, &cluster.placement).await;
+            let (found, never_read) = found.map_err(|error| uncounted(group, &error))?;
             left |= !found.is_empty();
             let words = in_words(group, &found)
                 .unwrap_or_else(|| text!("consumers have read all messages of {group}", "{group} 都已被读取"));
-            say(&words)?;
+            std::iter::once(words).chain(dead_letters(group, never_read)).try_for_each(say)?;
         }
         Ok(exit_code::code(if left { exit_code::CHANGES_PENDING } else { exit_code::OK }))
     }

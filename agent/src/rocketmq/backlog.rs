@@ -5,12 +5,11 @@ use super::{
     remoting::{Broker, RemotingError, RuntimeInfo, TOOLS_CONSUMER_GROUP},
     spans::{Doubt, span},
 };
-use rocketmq_agent_domain::health::consumers::unread;
+use rocketmq_agent_domain::health::{consumers::unread, delays};
 use std::collections::BTreeMap;
 
 /// The topic of delayed messages, with one queue per level (`ScheduleMessageService`, 4.5-5.5.0).
 pub(super) const DELAYED: &str = "SCHEDULE_TOPIC_XXXX";
-pub(super) const LEVELS: u32 = 18;
 /// The topic of messages with a time of their own (5.x). POP keeps its unacknowledged deliveries there too.
 pub const TIMER: &str = "rmq_sys_wheel_timer";
 /// The topic of transactional messages, with one queue (`TransactionalMessageBridge`, 4.5-5.5.0).
@@ -30,10 +29,8 @@ pub fn counts(topic: &str) -> bool {
 /// The broker does not answer.
 pub async fn of(broker: &Broker) -> Result<BTreeMap<String, u64>, RemotingError> {
     let mut found = BTreeMap::from([(TIMER.to_owned(), timers(&broker.runtime_info().await?))]);
-    let delivered = broker.delay_offsets().await?;
-    for level in 1..=LEVELS {
-        let offset = delivered["offsetTable"][level.to_string()].as_i64();
-        *found.entry(DELAYED.to_owned()).or_default() += left(broker, DELAYED, level - 1, offset).await?;
+    for (queue, offset) in delivered_delays(broker).await? {
+        *found.entry(DELAYED.to_owned()).or_default() += left(broker, DELAYED, queue, Some(offset)).await?;
     }
     let (offsets, topics) = (broker.consumer_offsets().await?, broker.topics().await?);
     let listed = topics.iter().filter(|(topic, _)| counts(topic) && *topic != HALF);
@@ -50,6 +47,16 @@ pub async fn of(broker: &Broker) -> Result<BTreeMap<String, u64>, RemotingError>
     }
     found.retain(|_, count| *count > 0);
     Ok(found)
+}
+
+/// Returns how far a broker has delivered the queue of each delay level. A level that its configuration no longer has
+/// can still hold messages.
+pub(super) async fn delivered_delays(broker: &Broker) -> Result<BTreeMap<u32, i64>, RemotingError> {
+    let (config, table) = (broker.config().await?, broker.delay_offsets().await?);
+    let levels = config.get(delays::KEY).map_or(0, |it| it.split_whitespace().count() as u32);
+    let used = table["offsetTable"].as_object().into_iter().flat_map(|all| all.keys()).filter_map(|it| it.parse().ok());
+    let offset = |level: u32| table["offsetTable"][level.to_string()].as_i64().unwrap_or_default();
+    Ok((1..=levels).chain(used).filter_map(|level| Some((level.checked_sub(1)?, offset(level)))).collect())
 }
 
 /// Returns the messages in a broker's timer wheel, and those on their way into it (5.5.0 `prepareRuntimeInfo`).

@@ -2,11 +2,11 @@
 
 use super::{
     acl,
-    backlog::{self, DELAYED, LEVELS, RETRY, REVIVE, TIMER},
+    backlog::{self, DELAYED, RETRY, REVIVE, TIMER},
     readers::{awaited, positions},
     remoting::{Broker, RemotingError},
     spans::{Doubt, ends, queues_of, spans},
-    unread::{self, TIMEOUT, counted},
+    unread::{self, TIMEOUT, counted, is_for_people},
     users::Users,
 };
 use crate::host::clock;
@@ -17,7 +17,7 @@ use rocketmq_agent_domain::{
         rewind::queues,
         unread::{Backlog, backlogs, before_heir},
     },
-    health::topics::{is_of_users, users_differ},
+    health::topics::users_differ,
     language::Text,
     placement::Placement,
     register::document::intent::Move,
@@ -147,9 +147,8 @@ pub async fn missing(
     {
         return Ok(None);
     }
-    let ((mut offsets, readers), delays) = (positions(master, group).await?, master.delay_offsets().await?);
-    let delivered = |level: u32| (level - 1, delays["offsetTable"][level.to_string()].as_i64().unwrap_or_default());
-    offsets.insert(format!("{DELAYED}@delays"), (1..=LEVELS).map(delivered).collect());
+    let ((mut offsets, readers), system) = (positions(master, group).await?, master.system_topics().await?);
+    offsets.insert(format!("{DELAYED}@delays"), backlog::delivered_delays(master).await?);
     if may_lack_timers(master, heir).await? {
         offsets.insert(format!("{TIMER}@timers"), [(0, 0)].into());
     }
@@ -158,7 +157,7 @@ pub async fn missing(
     let of_heir = spans(heir, all.keys().cloned().collect(), Doubt::Exclude).await?;
     let mut found = backlogs(&before_heir(&all, &of_heir), &offsets);
     found.retain(|it| {
-        it.group.is_some() || it.topic.starts_with(RETRY) || is_of_users(&it.topic, cluster, [group].into_iter())
+        it.group.is_some() || it.topic.starts_with(RETRY) || is_for_people(&it.topic, &system, cluster, group)
     });
     Ok(in_words(awaited(master, readers, found).await))
 }

@@ -10,13 +10,17 @@ use anyhow::bail;
 use rocketmq_agent_domain::{
     admission::unread::{Backlog, backlogs},
     desired::namesrv_addresses,
-    health::topics::is_of_users,
+    health::{consumers::DEAD_LETTERS, topics::is_of_users},
     language::Text,
     placement::{MASTER_ID, Placement},
+    rocketmq::topics::is_group_of_users,
     topology::Topology,
     vocabulary::BrokerName,
 };
-use std::{collections::BTreeMap, time::Duration};
+use std::{
+    collections::{BTreeMap, BTreeSet},
+    time::Duration,
+};
 
 pub(super) const TIMEOUT: Duration = Duration::from_secs(5);
 /// The most consumer groups that a message names.
@@ -61,7 +65,20 @@ pub async fn unread_on(
     Ok(count(group, topology, placement).await?.0)
 }
 
-/// Returns the same, and by topic the messages of topics that no consumer group has ever read there.
+/// Returns whether people would miss a topic that no group has read: an application's, or one of dead letters. `system`
+/// has the topics that the broker calls its own.
+pub(super) fn is_for_people(topic: &str, system: &BTreeSet<String>, cluster: &str, group: &str) -> bool {
+    topic.starts_with(DEAD_LETTERS) || !system.contains(topic) && is_of_users(topic, cluster, [group].into_iter())
+}
+
+/// Names the dead letters among the messages that no group has read; `None` if there are none.
+pub fn dead_letters(group: &BrokerName, mut never_read: BTreeMap<String, u64>) -> Option<Text> {
+    never_read.retain(|topic, _| topic.starts_with(DEAD_LETTERS));
+    let counts = counted(&never_read)?;
+    Some(text!("dead letters of {group}: {counts}", "{group} 上的死信：{counts}"))
+}
+
+/// Returns what [`unread_on`] does, and by topic the messages of topics that no consumer group has ever read there.
 pub async fn count(
     group: &BrokerName,
     topology: &Topology,
@@ -69,10 +86,13 @@ pub async fn count(
 ) -> anyhow::Result<(BTreeMap<String, u64>, BTreeMap<String, u64>)> {
     let broker = master(group, topology, placement).await?;
     let (mut unread, mut never_read) = (backlog::of(&broker).await?, BTreeMap::new());
+    let (system, known) = (broker.system_topics().await?, broker.subscription_groups().await?);
     for it in backlogs_on(&broker, group).await? {
         if let Some(readers) = it.group {
-            *unread.entry(readers).or_default() += it.messages;
-        } else if is_of_users(&it.topic, topology.name.as_str(), [group.as_str()].into_iter()) {
+            let is_deleted = is_group_of_users(&readers) && !known.contains_key(&readers);
+            *unread.entry(if is_deleted { format!("{readers} (deleted)") } else { readers }).or_default() +=
+                it.messages;
+        } else if is_for_people(&it.topic, &system, topology.name.as_str(), group.as_str()) {
             never_read.insert(it.topic, it.messages);
         }
     }
