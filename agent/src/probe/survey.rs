@@ -6,7 +6,7 @@ use crate::{
     host::clock,
     rocketmq::{
         readers::ask_members,
-        remoting::{Broker, Client, RemotingError, TOOLS_CONSUMER_GROUP, TopicConfig},
+        remoting::{Broker, Client, RemotingError, RequestCode, TOOLS_CONSUMER_GROUP, TopicConfig},
         spans::{Doubt, USUAL_QUEUES, queue_count, span, start},
     },
 };
@@ -80,6 +80,13 @@ struct Source<'b> {
     retention: Option<Duration>,
 }
 
+/// Returns the groups that have offsets on a broker, and no entry. A group of light queues never has one.
+async fn deleted_groups<'o>(broker: &Broker, offsets: &'o Offsets) -> Result<BTreeSet<&'o str>, RemotingError> {
+    let known = BTreeSet::from_iter(broker.names(RequestCode::GetAllSubscriptionGroupConfig).await?);
+    let readers = offsets.keys().filter_map(|entry| Some(entry.split_once('@')?.1));
+    Ok(readers.filter(|it| !known.contains(*it) && !it.starts_with("%LMQ%")).collect())
+}
+
 impl Survey {
     pub fn gentle() -> Self {
         Self { is_gentle: true, ..Self::default() }
@@ -125,6 +132,7 @@ impl Survey {
         let retention = retention(&broker.config().await?);
         let (source, mut all) = (Source { broker, offsets, topics: broker.topics().await?, retention }, Vec::new());
         self.extents.retain(|topic, _| source.topics.contains_key(topic));
+        let deleted = deleted_groups(broker, &source.offsets).await?;
         for (group, topics) in &groups {
             let (thresholds, dead) = (declared.thresholds_of(group), format!("{DEAD_LETTERS}{group}"));
             all.extend(match self.of_group(&source, group, topics, &thresholds).await {
@@ -139,6 +147,9 @@ impl Survey {
                 all.extend((count > 0).then(|| Backlog::new(group, &dead, count, &thresholds)));
             }
         }
+        all.iter_mut().for_each(|it| {
+            it.is_deleted = deleted.contains(it.group.as_str()) && it.consumers.is_none_or(|count| count == 0)
+        });
         Ok(all)
     }
 

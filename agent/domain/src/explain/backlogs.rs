@@ -29,13 +29,14 @@ pub fn points(report: &ClusterReport) -> Vec<Point> {
     for found in &FINDINGS {
         for it in backlogs.iter().filter(|it| it.has(found) && named.insert((found.id, &it.group))) {
             let is_like = |other: &&Backlog| other.group == it.group && other.has(found);
-            let cause = it.cause(found, backlogs.iter().filter(is_like).count() - 1);
+            let cause = it.cause_in(&report.cluster, found, backlogs.iter().filter(is_like).count() - 1);
             let since = match *found {
                 finding::CONSUMER_STUCK => it.stuck_since,
                 finding::CONSUMER_ABSENT => it.absent_since,
                 _ => None,
             };
-            points.push(Point::new(Weight::Wrong, None, None, &cause, since));
+            let weight = if *found == finding::GROUP_DELETED { Weight::Notice } else { Weight::Wrong };
+            points.push(Point::new(weight, None, None, &cause, since));
         }
     }
     points

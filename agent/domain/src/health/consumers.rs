@@ -11,7 +11,7 @@ use serde::{Deserialize, Serialize};
 use std::{cmp::Reverse, collections::BTreeMap, fmt::Display, ops::Range, time::Duration};
 
 /// Every finding about a consumer group, the worst first.
-pub const FINDINGS: [Finding; 10] = [
+pub const FINDINGS: [Finding; 11] = [
     finding::SUBSCRIPTIONS_DIFFER,
     finding::SAME_CLIENT_ID,
     finding::QUEUES_UNREAD,
@@ -22,6 +22,7 @@ pub const FINDINGS: [Finding; 10] = [
     finding::CONSUMER_BEHIND,
     finding::CONSUMER_LATE,
     finding::DEAD_LETTERS,
+    finding::GROUP_DELETED,
 ];
 /// The most backlogs in a broker's report. This bounds its series.
 const REPORTED: usize = 50;
@@ -90,6 +91,9 @@ pub struct Backlog {
     pub unreadable: u64,
     /// The group broadcasts, so its offsets on the broker mean nothing.
     pub broadcasts: bool,
+    /// The broker has the group's offsets, but no entry for it: `mqadmin deleteSubGroup` keeps them by default.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub is_deleted: bool,
     /// Members that subscribe differently to the topic, with their addresses.
     pub subscribers: Option<Line>,
     /// A client id of several members, with their addresses.
@@ -118,6 +122,7 @@ pub enum Standing {
     DeadLetters,
     Behind,
     Broadcasting,
+    Deleted,
     UpToDate,
 }
 
@@ -128,6 +133,7 @@ impl Display for Standing {
             Self::SameClientId => text!("same client id", "client id 相同"),
             Self::Unreadable => text!("unreadable queues", "队列不可读"),
             Self::Broadcasting => text!("broadcasting", "广播"),
+            Self::Deleted => text!("deleted", "已删除"),
             Self::Expiring => text!("expires soon", "即将过期"),
             Self::Stuck => text!("stuck", "停滞"),
             Self::Expired => text!("expired unread", "未读已过期"),
@@ -161,6 +167,7 @@ impl Backlog {
 
     pub fn standing(&self) -> Standing {
         match self {
+            Self { is_deleted: true, .. } => Standing::Deleted,
             Self { broadcasts: true, .. } => Standing::Broadcasting,
             Self { subscribers: Some(_), .. } => Standing::SubscriptionsDiffer,
             Self { twins: Some(_), .. } => Standing::SameClientId,
@@ -187,6 +194,7 @@ impl Backlog {
     /// Returns whether it crosses the threshold of this finding.
     pub fn has(&self, found: &Finding) -> bool {
         let is_crossed = match *found {
+            _ if self.is_deleted => *found == finding::GROUP_DELETED,
             _ if self.kind() == Kind::DeadLetters => *found == finding::DEAD_LETTERS && self.has_too_many(),
             finding::SUBSCRIPTIONS_DIFFER => return self.subscribers.is_some() && !self.is_quiet,
             finding::SAME_CLIENT_ID => return self.twins.is_some() && !self.is_quiet,
@@ -204,11 +212,19 @@ impl Backlog {
 
     /// Returns a finding about it. `more` other backlogs have the same.
     pub fn cause(&self, found: &Finding, more: usize) -> Cause {
+        self.cause_in("CLUSTER", found, more)
+    }
+
+    /// Does the same with the cluster's name, for the commands of `mqadmin`.
+    pub fn cause_in(&self, cluster: &str, found: &Finding, more: usize) -> Cause {
+        let is_command = *found == finding::GROUP_DELETED;
+        let argument = if is_argument(&self.group) { Some(self.group.as_str()) } else { is_command.then_some("GROUP") };
         let hours = self.expires_in.unwrap_or_default().div_ceil(3600).max(1);
         found.with_known(&[
             ("group", Some(&self.group)),
             ("topic", Some(&self.topic)),
-            ("argument", is_argument(&self.group).then_some(&self.group as _)),
+            ("argument", argument.as_ref().map(|it| it as _)),
+            ("cluster", is_command.then_some(&cluster as _)),
             ("lag", Some(&self.lag)),
             ("unreadable", (self.unreadable > 0).then_some(&self.unreadable as _)),
             ("subscribers", self.subscribers.as_ref().map(|it| it as _)),
@@ -272,6 +288,7 @@ pub fn merged(backlogs: impl IntoIterator<Item = Backlog>) -> Vec<Backlog> {
         sum.has_expired |= it.has_expired;
         sum.unreadable = sum.unreadable.saturating_add(it.unreadable);
         sum.broadcasts |= it.broadcasts;
+        sum.is_deleted &= it.is_deleted;
         sum.subscribers = sum.subscribers.take().or(it.subscribers);
         sum.twins = sum.twins.take().or(it.twins);
     }

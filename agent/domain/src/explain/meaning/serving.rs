@@ -100,6 +100,10 @@ meanings! {
         "The broker was started with ASYNC_FLUSH, by an earlier agent or by hand. RocketMQ cannot switch such a process to SYNC_FLUSH." => "这个 broker 是由较早的 agent 或手工用 ASYNC_FLUSH 启动的。RocketMQ 无法把这样的进程切换到 SYNC_FLUSH。",
         "While a master acknowledges alone, a power loss loses its newest messages. A slave flushes up to 10 s late." => "主节点独自确认期间，断电会丢失它最新的消息。从节点最多晚 10 秒才写入磁盘。",
         "Run `rocketmq-agent restart INSTANCE` on its host. Any other restart helps too." => "在它的主机上运行 `rocketmq-agent restart INSTANCE`。其他原因的重启同样有效。";
+    "group-deleted":
+        "A consumer group was deleted without its offsets. That is the default of `mqadmin deleteSubGroup`." => "消费组被删除时没有删除它的消费进度。这是 `mqadmin deleteSubGroup` 的默认行为。",
+        "Its consumers can still continue from these offsets, so `group remove` waits for its messages." => "它的消费者仍然可以从这些进度继续，所以 `group remove` 会等待它的消息。",
+        "If nobody needs the messages, run `mqadmin deleteSubGroup` again with `-r true`." => "如果没有人需要这些消息，加上 `-r true` 再运行一次 `mqadmin deleteSubGroup`。";
     "group-leaves":
         "An operator removes the broker group from the cluster (`group remove`)." => "有人正在从集群中移除这个 broker 组（`group remove`）。",
         "Clients send nothing to it any more. Its messages can be read until its brokers stop." => "客户端不再向它发送。在它的 broker 停止之前，它的消息都可以读取。",

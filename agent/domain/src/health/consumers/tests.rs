@@ -175,3 +175,10 @@ fn a_broadcasting_group_is_never_stuck() {
     let found = [0, 60].map(|at| see(at, it.clone()))[1].clone();
     assert_eq!((found.lag, found.standing(), ids(found)), (0, Standing::Broadcasting, vec![]));
 }
+
+#[test]
+fn a_deleted_group_has_one_finding_whose_command_ends_it() {
+    let it = Backlog { group: "G".into(), lag: 3, has_expired: true, is_deleted: true, ..Backlog::default() };
+    assert_eq!(Vec::from_iter(FINDINGS.iter().filter(|found| it.has(found))), [&finding::GROUP_DELETED]);
+    assert!(it.cause_in("Shop", &finding::GROUP_DELETED, 0).fix.contains("deleteSubGroup -c Shop -g G -r true"));
+}

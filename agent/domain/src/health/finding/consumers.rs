@@ -8,6 +8,11 @@ findings! {
         "check the consumer's log and threads; `rocketmq-agent consumers‹ {argument}›` shows its backlog"
         => "消费组 {group} 在线，但已停止读取 {topic} 的某个队列（{lag} 条未读‹；另有 {more} 个类似情况›）",
         "检查消费者的日志和线程；`rocketmq-agent consumers‹ {argument}›` 显示它的积压";
+    GROUP_DELETED: "group-deleted",
+        "consumer group {group} was deleted, but its offsets remain ({lag} unread in {topic}‹; {more} more like it›)",
+        "if nobody needs these messages, run `mqadmin deleteSubGroup -c {cluster} -g {argument} -r true -n NAMESRV`"
+        => "消费组 {group} 已被删除，但它的消费进度还在（{topic} 中有 {lag} 条未读‹；另有 {more} 个类似情况›）",
+        "如果没有人需要这些消息，运行 `mqadmin deleteSubGroup -c {cluster} -g {argument} -r true -n NAMESRV`";
     CONSUMER_ABSENT: "consumer-absent",
         "consumer group {group} has no consumer, and messages wait in {topic} ({lag} unread‹; {more} more like it›)",
         "start its consumers; `rocketmq-agent consumers‹ {argument}›` shows its backlog"
