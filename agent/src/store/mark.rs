@@ -41,7 +41,7 @@ pub fn mark(launch: &Launch, identity: &StoreIdentity) -> Result<(), StoreError>
 }
 
 /// Records that a store belongs to this timeline of its group from now on. `promoted_at` is set if its broker was
-/// promoted to master.
+/// promoted to master. `is_seamless`: its admission has proved that no consumer is ahead of it.
 ///
 /// # Errors
 /// The note cannot be written.
@@ -50,11 +50,29 @@ pub fn join(
     identity: &StoreIdentity,
     timeline: u64,
     promoted_at: Option<Timestamp>,
+    is_seamless: bool,
 ) -> Result<(), StoreError> {
     let _lock = notes::lock(&launch.directory)?;
     // A committed timeline outranks every branch.
     branches::note(&launch.directory).remove()?;
-    write(launch, &StoreMark { promoted_at, ..new(identity, timeline) })
+    let is_seamless = is_seamless && !requeued(launch).presence().may_be_present();
+    write(launch, &StoreMark { promoted_at, is_seamless, ..new(identity, timeline) })?;
+    requeued(launch).remove()
+}
+
+/// Returns the note that an heir has taken queues from its former master. Consumers may have read its own.
+pub fn requeued(launch: &Launch) -> Note<()> {
+    Note::new(&launch.directory, "requeued")
+}
+
+/// Returns the note that a master was promoted, and has taken no sends since.
+pub fn promotion(launch: &Launch) -> Note<()> {
+    Note::new(&launch.directory, "promoted")
+}
+
+/// Returns whether the last promotion of a store needs no time to settle.
+pub fn is_seamless(launch: &Launch) -> bool {
+    read(launch).ok().flatten().is_some_and(|mark| mark.is_seamless)
 }
 
 /// Records that a slave has all messages of its master. The note is written at most once a minute.
@@ -114,6 +132,7 @@ fn new(identity: &StoreIdentity, timeline: u64) -> StoreMark {
         commit_log: identity.commit_log.clone(),
         timeline,
         promoted_at: None,
+        is_seamless: false,
         in_sync_at: None,
         in_sync_end: None,
     }
@@ -138,14 +157,15 @@ pub fn promoted_at(launch: &Launch) -> Option<Timestamp> {
     read(launch).ok()??.promoted_at
 }
 
-/// Returns until when a promoted broker refuses messages at least. None if that time has passed, if it was never promoted,
-/// or if the cluster file sets the time.
+/// Returns whether the agent fences a broker after its promotion. The cluster file may set that time itself.
+pub fn is_fenced_when_promoted(instance: &Instance) -> bool {
+    instance.broker.as_ref().is_some_and(|it| it.timeline.is_some() && !it.config.contains_key(send_fence::KEY.name()))
+}
+
+/// Returns until when a promoted broker refuses messages at least. None if that time has passed, or if there is none.
 pub fn settles_until(instance: &Instance) -> Option<Timestamp> {
-    let broker = instance.broker.as_ref().filter(|broker| broker.timeline.is_some())?;
-    if broker.config.contains_key(send_fence::KEY.name()) {
-        return None;
-    }
-    Some(read(&instance.launch).ok()??.promoted_at? + SETTLES).filter(|until| clock::now() < *until)
+    let mark = is_fenced_when_promoted(instance).then(|| read(&instance.launch))?.ok()??;
+    Some(mark.promoted_at? + SETTLES).filter(|until| !mark.is_seamless && clock::now() < *until)
 }
 
 /// Returns the note of a store, or None if it has none.

@@ -80,6 +80,8 @@ pub struct Facts {
     pub is_disk_full: bool,
     /// It was promoted, and has not taken sends since.
     pub is_promoted: bool,
+    /// No consumer can be ahead of it, so it need not wait for [`SETTLES`].
+    pub is_seamless: bool,
     pub is_unverified: bool,
 }
 
@@ -139,6 +141,7 @@ pub fn reasons(instance: &Instance, facts: Facts, process: Process) -> Fences {
     let returns = is_master && broker.sync && facts.reboot == Some(Reboot::Return);
     let hold = facts.hold.or(returns.then_some(Hold::UntilAble));
     let is_held = hold.is_some_and(|hold| hold == Hold::Throughout || !process.is_able);
+    let has_settled = process.has_settled || facts.is_seamless;
     let all = [
         (Fence::Restart, may_lead && (is_held || broker.is_converting)),
         (Fence::HostDrain, is_master && facts.is_host_drained),
@@ -148,7 +151,7 @@ pub fn reasons(instance: &Instance, facts: Facts, process: Process) -> Fences {
         (Fence::DiskFull, facts.is_disk_full),
         (Fence::DiskFailed, process.has_failed_disk),
         (Fence::LogGap, process.has_gap),
-        (Fence::Promoted, is_master && facts.is_promoted && !(process.has_settled && process.is_able)),
+        (Fence::Promoted, is_master && facts.is_promoted && !(has_settled && process.is_able)),
         (Fence::CutOff, may_lead && process.is_cut_off),
         (Fence::Unverified, may_lead && facts.is_unverified),
     ];

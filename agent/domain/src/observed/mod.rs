@@ -83,6 +83,9 @@ pub struct StoreMark {
     /// When the store was promoted to master, if ever. For a minute after that, the broker accepts no sends.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub promoted_at: Option<Timestamp>,
+    /// The promotion was proved to leave no consumer ahead of the store, so the broker need not wait that minute.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub is_seamless: bool,
     /// When the store, as a slave's, last had all messages of its master, to the minute. `None` if it never had since
     /// it began or joined the timeline.
     #[serde(default, skip_serializing_if = "Option::is_none")]

@@ -136,6 +136,7 @@ mod tests {
             commit_log: commit_log.into(),
             timeline: 1,
             promoted_at: None,
+            is_seamless: false,
             in_sync_at: None,
             in_sync_end: None,
         })

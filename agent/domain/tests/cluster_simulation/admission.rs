@@ -148,7 +148,7 @@ impl World {
     }
 
     pub fn grant(&mut self, at: usize, name: &str, role: Role, grant: Grant) {
-        let Grant { partner, grounds, consumers, unheard, joins, end } = grant;
+        let Grant { partner, grounds, consumers, unheard, joins, end, is_seamless } = grant;
         let (clock, is_master, words) = (self.clock(at), role == Role::Master, format!("{grounds:?}"));
         self.note(at, format_args!("{name} may start: {words}"));
         self.count(&format!("permit {}", words.split([' ', '(']).next().unwrap()));
@@ -180,6 +180,7 @@ impl World {
         if joins.is_some() {
             (store.joined, store.branches, store.in_sync_at, store.id) = (joins, Default::default(), None, None);
             (store.promoted_at, store.is_promoted) = (is_master.then_some(clock), is_master);
+            store.is_seamless = is_seamless;
         }
         (store.lacks, unit.pending, unit.permit) = (None, None, Some(grounds));
     }

@@ -151,7 +151,9 @@ impl World {
         fence::Facts {
             hold: rollout::holds(host.agent.record.as_ref(), &host.applied.order).get(name).copied(),
             is_host_drained: host.drained().is_some(),
-            is_promoted: store.is_promoted || store.promoted_at.is_some_and(|it| self.clock(at) < it + fence::SETTLES),
+            is_promoted: store.is_promoted
+                || !store.is_seamless && store.promoted_at.is_some_and(|it| self.clock(at) < it + fence::SETTLES),
+            is_seamless: store.is_seamless,
             is_unverified: !self.reads_notes(at) || store.rewind.as_ref().is_some_and(|order| order.is_fence()),
             ..fence::Facts::default()
         }

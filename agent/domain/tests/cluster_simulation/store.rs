@@ -70,6 +70,7 @@ pub struct Store {
     pub promoted_at: Option<Timestamp>,
     /// It was promoted, and has taken no sends since.
     pub is_promoted: bool,
+    pub is_seamless: bool,
     pub branches: Branches,
     /// The note that the agent fences it.
     pub taken: Option<FenceNote>,

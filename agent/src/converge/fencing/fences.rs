@@ -9,7 +9,11 @@ use crate::{
         files::{self, FileError},
         presence,
     },
-    store::{disk_gate, mark, notes::Note, rewind},
+    store::{
+        disk_gate,
+        mark::{self, promotion},
+        rewind,
+    },
 };
 use rocketmq_agent_domain::{
     admission::finding::PROMOTED,
@@ -54,13 +58,15 @@ pub(in crate::converge) fn facts(
     refuses: impl FnOnce() -> bool,
 ) -> Facts {
     let launch = &instance.launch;
+    let is_promoted = promotion(launch).presence().may_be_present() || mark::settles_until(instance).is_some();
     Facts {
         hold: holds.get(&launch.instance).copied(),
         is_host_drained: desired.drained.is_some(),
         reboot: desired.reboot,
         is_new: new_masters::is_fenced(instance),
         is_disk_full: send_fence::is_due(instance, disk_gate::used(instance), refuses),
-        is_promoted: promotion(launch).presence().may_be_present() || mark::settles_until(instance).is_some(),
+        is_promoted,
+        is_seamless: is_promoted && mark::is_seamless(launch),
         is_unverified: rewind::is_pending(launch),
     }
 }
@@ -128,17 +134,13 @@ impl HostFences {
         shown.fences.extend(for_file);
         let promoted = || {
             let until = running.as_ref().map(|it| it.answered_at + SETTLES).or_else(|| mark::settles_until(instance));
-            match until.filter(|until| clock::now() < *until) {
+            match until.filter(|until| clock::now() < *until && !mark::is_seamless(&instance.launch)) {
                 Some(until) => PROMOTED.with(&[("time", &clock::in_words(until))]),
                 None => PROMOTED_ALONE.with(&[]),
             }
         };
         fence::tell(instance, &shown, promoted, report);
     }
-}
-
-fn promotion(launch: &Launch) -> Note<()> {
-    Note::new(&launch.directory, "promoted")
 }
 
 /// Notes the masters that were promoted just now. Their fence then outlasts a long recovery.

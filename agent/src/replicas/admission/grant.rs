@@ -64,7 +64,7 @@ impl Seeker<'_> {
         if self.launch.role == Role::Member && grant.consumers == Consumers::FollowMaster && !hands::are_off() {
             self.fetch_tables(&grant.partner).await?;
         }
-        while grant.end.is_some() && !is_rendered(instance)? {
+        while grant.end.is_some() && !is_rendered(instance, self.is_promoted(&grant))? {
             sleep(PAUSE).await;
             if self.admission.inventory()?.desired.instance(name) != Some(instance) {
                 return Ok(());
@@ -72,6 +72,11 @@ impl Seeker<'_> {
         }
         info!(instance = %name, "{name}: may start ({:?})", grant.grounds);
         Ok(self.admission.grant(self.launch, &grant.partner, grant.grounds)?)
+    }
+
+    /// Returns whether the broker starts with the fence of a promotion.
+    fn is_promoted(&self, grant: &Grant) -> bool {
+        grant.joins.is_some() && self.launch.role == Role::Master && mark::is_fenced_when_promoted(self.facts.instance)
     }
 
     fn record(&self, grant: &Grant, of_slaves: Option<Offsets>) -> anyhow::Result<()> {
@@ -103,7 +108,10 @@ impl Seeker<'_> {
             branches::update(launch, |all| all.begin(self.facts.timeline, end, clock::now(), grant.unheard.clone()))?;
         }
         if let Some(timeline) = grant.joins {
-            mark::join(launch, self.store, timeline, is_master.then(clock::now))?;
+            if self.is_promoted(grant) {
+                mark::promotion(launch).write(&())?;
+            }
+            mark::join(launch, self.store, timeline, is_master.then(clock::now), grant.is_seamless)?;
         }
         self.admission.begins_at(self.name(), end)
     }
@@ -127,11 +135,11 @@ impl Seeker<'_> {
 
 /// Returns whether an instance's broker.conf is written for its new role. The broker would start with whatever role is in
 /// the file.
-fn is_rendered(instance: &Instance) -> Result<bool, FileError> {
+fn is_rendered(instance: &Instance, is_promoted: bool) -> Result<bool, FileError> {
     let conf = properties::parse(&files::read(&send_fence::conf(instance))?.unwrap_or_default());
     let is_slave = conf.get("brokerRole").map(|role| role == "SLAVE");
     let has_role = is_slave.is_none_or(|is_slave| is_slave == (instance.launch.role == Role::Slave));
-    let is_held = mark::settles_until(instance).is_none() || send_fence::says_so(&conf);
+    let is_held = !is_promoted && mark::settles_until(instance).is_none() || send_fence::says_so(&conf);
     let has_mode = conf.contains_key("enableControllerMode") == (instance.launch.role == Role::Member);
     Ok(has_role && has_mode && is_held)
 }

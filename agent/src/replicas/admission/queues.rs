@@ -4,12 +4,13 @@ use super::seeker::Seeker;
 use crate::{
     cluster::sync::{LinkError, PairError, QueueComparison, RemoteLog},
     host::{clock, presence},
-    store::{copies, delivered, queues::Replacement},
+    store::{copies, delivered, mark, queues::Replacement},
 };
 use anyhow::bail;
 use rocketmq_agent_domain::{
     admission::{
         branch::Part,
+        queue_repair::is_dormant,
         queues::{Difference, Kind, are_plain},
     },
     health::report::in_words,
@@ -40,6 +41,10 @@ impl Seeker<'_> {
         // The offsets go first: once the queues agree, nothing shows that they belong to others.
         let topics: BTreeSet<&str> =
             found.differences.iter().filter(|it| it.own.offsets.end > 0).map(|it| it.topic.as_str()).collect();
+        // No consumer reads a topic that stays deleted.
+        if self.launch.role == Role::Master && found.differences.iter().any(|it| !is_dormant(it, &found.tables)) {
+            mark::requeued(self.launch).write(&())?;
+        }
         if !topics.is_empty() {
             delivered::replace(store, self.admission.account, &topics, &found.tables.offsets)?;
             copies::keep_edited(self.launch, self.admission.account)?;

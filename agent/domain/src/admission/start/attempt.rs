@@ -6,7 +6,12 @@ use crate::{
     rocketmq::commit_log::{Extent, TailState},
     vocabulary::{Cause, HostName, Role},
 };
-use std::{collections::BTreeMap, ops::Range, slice, time::Duration};
+use std::{
+    collections::{BTreeMap, BTreeSet},
+    ops::Range,
+    slice,
+    time::Duration,
+};
 
 /// Why a pass ends before a grant.
 #[derive(Debug)]
@@ -52,6 +57,8 @@ pub(super) struct Progress {
     /// Since when other hosts have not answered.
     pub silent_since: Option<Duration>,
     pub is_seated: bool,
+    /// The former masters that have closed the same log cleanly, and owe no rewind.
+    pub clean_masters: BTreeSet<HostName>,
     /// The last files of its log were found whole, or repaired.
     pub is_checked: bool,
     /// When the place of a difference was last scrubbed in vain.

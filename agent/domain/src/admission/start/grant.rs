@@ -40,6 +40,8 @@ pub struct Grant {
     pub joins: Option<u64>,
     /// How far the log is known to reach from now on, at most; 0 for a follower. `None` if the store was not looked at.
     pub end: Option<u64>,
+    /// It continues exactly where its former master has closed its store, so no consumer can be ahead of it.
+    pub is_seamless: bool,
 }
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -79,6 +81,7 @@ impl Grant {
             unheard: BTreeSet::new(),
             joins: None,
             end: None,
+            is_seamless: false,
         }
     }
 
@@ -99,6 +102,7 @@ impl Attempt<'_> {
     pub(super) fn grant(&mut self, standing: Standing) -> Flow<Grant> {
         // If the store fails a check, all members are asked again.
         let (all, longest) = (std::mem::take(&mut self.progress.grounds), std::mem::take(&mut self.progress.longest));
+        let clean = std::mem::take(&mut self.progress.clean_masters);
         let (partner, grounds) = all.iter().max_by_key(|(_, grounds)| grounds.doubt()).ok_or(Halt::Again)?;
         let grant = Grant { joins: self.facts.missed().map(|it| it.number), ..Grant::plain(partner, grounds.clone()) };
         if standing == Standing::Follower {
@@ -122,7 +126,13 @@ impl Attempt<'_> {
             Standing::Candidate { may_be_short } => (may_be_short.then_some(order), BTreeSet::new()),
             _ => self.of_master(&all, &own, &notes),
         };
-        Ok(Grant { consumers: order.map_or(Consumers::Stay, Consumers::GoBack), unheard, end: Some(own.end), ..grant })
+        let is_proven = |(host, grounds): (&HostName, &Grounds)| match grounds {
+            Grounds::Compared | Grounds::Repaired { .. } => clean.contains(host),
+            _ => self.facts.missed().is_some_and(|it| !it.may_have_more(host)),
+        };
+        let is_seamless = order.is_none() && !clean.is_empty() && all.iter().all(is_proven);
+        let consumers = order.map_or(Consumers::Stay, Consumers::GoBack);
+        Ok(Grant { consumers, unheard, end: Some(own.end), is_seamless, ..grant })
     }
 
     /// Returns whether a log lacks messages that were on its disk, and that no person has given up.

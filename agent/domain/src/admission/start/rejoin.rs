@@ -67,6 +67,7 @@ impl Attempt<'_> {
 
     /// Lets a promoted slave continue where the old master stopped, with the rewind that this master owed.
     fn inherit(&mut self, peer: &Peer, timeline: &Timeline, own: &Extent, other: &Extent) -> Flow<Grounds> {
+        self.progress.clean_masters.remove(&peer.host);
         // Consumers have the offsets of the old master's branch.
         if let Some(fork) = self.fork_of_heir(peer, own, other)? {
             self.perform(Note::Rewind(RewindOrder { fork, asks_slaves: false }))?;
@@ -86,6 +87,9 @@ impl Attempt<'_> {
             let unnoted = (!has_started).then(|| Rewind::of_new_master(end, now));
             if let Some(order) = Rewind::of_heir(other, end, now).or(unnoted) {
                 self.perform(Note::InheritedRewind(order))?;
+            } else if end == other.end && other.forks.is_empty() && other.clock.is_some() {
+                // An agent that tells no clock may not tell of an open store either.
+                self.progress.clean_masters.insert(peer.host.clone());
             }
         }
         Ok(grounds)

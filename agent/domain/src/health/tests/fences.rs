@@ -40,6 +40,7 @@ const STARTS: Facts = Facts {
     is_new: false,
     is_disk_full: false,
     is_promoted: false,
+    is_seamless: false,
     is_unverified: false,
     reboot: None,
 };

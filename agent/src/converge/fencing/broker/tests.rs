@@ -290,7 +290,7 @@ async fn a_promoted_master_is_out_of_the_route_for_a_minute_after_its_first_answ
         let (root, commit_log, format, cluster) = Default::default();
         let broker = "broker-a".parse().unwrap();
         let store = rocketmq_agent_domain::desired::launch::StoreIdentity { root, commit_log, format, cluster, broker };
-        mark::join(&host.master().launch, &store, 2, Some(at)).unwrap();
+        mark::join(&host.master().launch, &store, 2, Some(at), false).unwrap();
     };
     promote(&host, crate::host::clock::now());
     host.start();
@@ -300,4 +300,24 @@ async fn a_promoted_master_is_out_of_the_route_for_a_minute_after_its_first_answ
     assert_eq!(host.after(5).await, ["brokerPermission=6 startAcceptSendRequestTimeStamp=0"]);
     host.restart_agent();
     assert_eq!(host.after(5).await, NOTHING);
+}
+
+#[tokio::test]
+async fn a_seamless_promotion_waits_no_minute_unless_the_heir_has_taken_other_queues() {
+    for is_requeued in [false, true] {
+        let mut host = Host::new().await;
+        let timeline = serde_json::json!({"number": 2, "from": "vm1"});
+        host.desired().instances[0].broker.as_mut().unwrap().timeline = Some(serde_json::from_value(timeline).unwrap());
+        let ((root, commit_log, format, cluster), launch) = (Default::default(), host.master().launch.clone());
+        let broker = "broker-a".parse().unwrap();
+        let store = rocketmq_agent_domain::desired::launch::StoreIdentity { root, commit_log, format, cluster, broker };
+        mark::promotion(&launch).write(&()).unwrap();
+        if is_requeued {
+            mark::requeued(&launch).write(&()).unwrap();
+        }
+        mark::join(&launch, &store, 2, Some(crate::host::clock::now()), true).unwrap();
+        host.start();
+        let is_lifted = host.after(10).await.iter().any(|it| it.starts_with("brokerPermission=6"));
+        assert_eq!(is_lifted, !is_requeued);
+    }
 }
