@@ -1,11 +1,10 @@
-//! Requests to brokers about statistics, configuration, replication, topics and offsets. `message.rs` sends and pulls
-//! messages. No request here deletes data or changes a role.
+//! Requests to brokers about statistics, configuration, topics and offsets. `message.rs` sends and pulls
+//! messages. `ha_status.rs` asks about replication. No request here changes a role.
 
 use super::{
-    Client, HaStatus, LogEnds, OnlineConfig, RemotingError, Request, RequestCode, ResponseCode, RuntimeInfo,
-    SubscriptionGroup, TopicConfig,
+    Client, LogEnds, OnlineConfig, RemotingError, Request, RequestCode, ResponseCode, RuntimeInfo, SubscriptionGroup,
+    TopicConfig,
     endpoint::Endpoint,
-    ha_status::HaBody,
     properties,
     runtime_info::{EndsTable, RuntimeTable},
     subscription_group::GroupTable,
@@ -50,7 +49,8 @@ impl Broker {
         Ok(self.runtime::<RuntimeTable>().await?.into())
     }
 
-    /// Returns only the start and end of the broker's commit log. This costs less than reading the whole table.
+    /// Returns only the start and end of the broker's commit log. This costs the agent less than reading the whole table,
+    /// and the broker the same.
     ///
     /// # Errors
     /// See [`Broker::runtime_info`].
@@ -103,34 +103,6 @@ impl Broker {
             }
         }
         Ok(())
-    }
-
-    /// Returns the replication state (code 907), from 5.0.0 on. `runtime` must be from this broker: its version decides
-    /// whether the request is sent.
-    ///
-    /// # Errors
-    /// [`RemotingError::Unsupported`] on 4.x and unknown versions. The request is not sent to them, because 4.9.0 and
-    /// older never answer it. Otherwise see [`Broker::runtime_info`].
-    pub async fn ha_status(&self, runtime: &RuntimeInfo) -> Result<HaStatus, RemotingError> {
-        let request = RequestCode::GetBrokerHaStatus;
-        if runtime.release().is_none_or(|(major, ..)| major < 5) {
-            return Err(RemotingError::Unsupported {
-                address: self.address().to_owned(),
-                request,
-                version: Line::excerpt(&runtime.version),
-            });
-        }
-        self.ha_status_of_5().await
-    }
-
-    /// Does the same for a broker that is known to be of 5.x. This costs it far less than its statistics, for which it
-    /// counts the whole timer wheel.
-    ///
-    /// # Errors
-    /// Those of [`Client::call`], and [`RemotingError::Malformed`].
-    pub async fn ha_status_of_5(&self) -> Result<HaStatus, RemotingError> {
-        let body: HaBody = self.endpoint.read(Request::new(RequestCode::GetBrokerHaStatus)).await?;
-        Ok(body.into())
     }
 
     /// Returns every topic by name, including system topics (code 21).
@@ -306,7 +278,7 @@ struct OffsetTable {
 mod tests {
     use super::*;
     use crate::{
-        Malformation, OnlineKey, RemotingCommand,
+        HaStatus, Malformation, OnlineKey, RemotingCommand,
         scripted_peer::{ScriptedPeer, answer_to},
     };
 

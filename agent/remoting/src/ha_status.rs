@@ -3,7 +3,8 @@
 
 use serde::Deserialize;
 
-use super::json;
+use super::{Broker, RemotingError, Request, RequestCode, RuntimeInfo, json};
+use rocketmq_agent_domain::vocabulary::Line;
 
 /// What a broker reports about its replication (`HARuntimeInfo.java`, 5.0.0 and later).
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -56,7 +57,7 @@ pub struct ConnectedSlave {
 /// The answer's body. A master fills in one half, a slave the other.
 #[derive(Deserialize)]
 #[serde(rename_all = "camelCase")]
-pub(super) struct HaBody {
+struct HaBody {
     // No default: without this field the body is ambiguous and must be rejected.
     master: bool,
     #[serde(default)]
@@ -97,6 +98,46 @@ impl From<HaBody> for HaStatus {
             last_read_timestamp_ms: client.last_read_timestamp,
             transferred_bytes_per_second: client.transferred_byte_in_second,
         }
+    }
+}
+
+impl Broker {
+    /// Returns the replication state (code 907), from 5.0.0 on. `runtime` must be from this broker: its version decides
+    /// whether the request is sent.
+    ///
+    /// # Errors
+    /// [`RemotingError::Unsupported`] on 4.x and unknown versions. The request is not sent to them, because 4.9.0 and
+    /// older never answer it. Otherwise see [`Broker::runtime_info`].
+    pub async fn ha_status(&self, runtime: &RuntimeInfo) -> Result<HaStatus, RemotingError> {
+        let request = RequestCode::GetBrokerHaStatus;
+        if runtime.release().is_none_or(|(major, ..)| major < 5) {
+            return Err(RemotingError::Unsupported {
+                address: self.address().to_owned(),
+                request,
+                version: Line::excerpt(&runtime.version),
+            });
+        }
+        self.ha_status_of_5().await
+    }
+
+    /// Does the same for a broker that is known to be of 5.x. This costs it far less than its statistics, for which it
+    /// counts the whole timer wheel.
+    ///
+    /// # Errors
+    /// Those of [`Client::call`], and [`RemotingError::Malformed`].
+    pub async fn ha_status_of_5(&self) -> Result<HaStatus, RemotingError> {
+        let body: HaBody = self.endpoint.read(Request::new(RequestCode::GetBrokerHaStatus)).await?;
+        Ok(body.into())
+    }
+
+    /// Returns the end of the commit log of a broker of 5.x, by the cheap request. DLedger refuses it.
+    ///
+    /// # Errors
+    /// See [`Broker::ha_status_of_5`].
+    pub async fn log_end_of_5(&self) -> Result<i64, RemotingError> {
+        let (HaStatus::Master { commit_log_max_offset: end, .. } | HaStatus::Slave { max_offset: end, .. }) =
+            self.ha_status_of_5().await?;
+        Ok(end)
     }
 }
 

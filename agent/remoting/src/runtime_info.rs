@@ -92,6 +92,8 @@ pub struct LogEnds {
     pub min_offset: Option<i64>,
     /// See [`RuntimeInfo::commit_log_max_offset`].
     pub max_offset: Option<i64>,
+    /// The broker is of 5.x.
+    pub is_5: bool,
 }
 
 /// The same body, reduced to the two offsets.
@@ -107,12 +109,15 @@ struct Ends {
     min: Option<String>,
     #[serde(default, rename = "commitLogMaxOffset", deserialize_with = "json::text")]
     max: Option<String>,
+    #[serde(default, rename = "brokerVersionDesc", deserialize_with = "json::text")]
+    version: Option<String>,
 }
 
 impl From<EndsTable> for LogEnds {
     fn from(EndsTable { table }: EndsTable) -> Self {
         let offset = |text: Option<String>| text?.trim().parse().ok().filter(|offset| *offset >= 0);
-        Self { min_offset: offset(table.min), max_offset: offset(table.max) }
+        let is_5 = table.version.is_some_and(|it| it.starts_with("V5"));
+        Self { min_offset: offset(table.min), max_offset: offset(table.max), is_5 }
     }
 }
 

@@ -3,6 +3,8 @@
 
 use std::collections::BTreeMap;
 
+pub(super) const LOG_END: &str = "rocketmq_brokeruntime_commitlog_maxoffset";
+
 /// Maps keys of GET_BROKER_RUNTIME_INFO to metrics. If a value holds several numbers (10, 60 and 600 s), the first one
 /// counts.
 const METRICS: [(&str, &str); 24] = [
@@ -10,7 +12,7 @@ const METRICS: [(&str, &str); 24] = [
     ("getTotalTps", "rocketmq_broker_qps"),
     ("commitLogDiskRatio", "rocketmq_brokeruntime_commitlog_disk_ratio"),
     ("consumeQueueDiskRatio", "rocketmq_brokeruntime_consumequeue_disk_ratio"),
-    ("commitLogMaxOffset", "rocketmq_brokeruntime_commitlog_maxoffset"),
+    ("commitLogMaxOffset", LOG_END),
     ("commitLogMinOffset", "rocketmq_brokeruntime_commitlog_minoffset"),
     ("dispatchBehindBytes", "rocketmq_brokeruntime_dispatch_behind_bytes"),
     ("earliestMessageTimeStamp", "rocketmq_brokeruntime_earliest_message_timestamp"),

@@ -1,7 +1,7 @@
 //! Asks about a group that elects its master.
 
-use super::{TIMEOUT, answers::others, controllers::Controllers};
-use crate::rocketmq::remoting::{Broker, Client};
+use super::{answers::others, controllers::Controllers, statistics::Partners};
+use crate::rocketmq::remoting::Broker;
 use futures_util::future::{join, join_all};
 use rocketmq_agent_domain::{
     desired::ExpectedBroker,
@@ -12,16 +12,18 @@ use rocketmq_agent_domain::{
 /// Asks the other members; `None` in a mode without elections. Ask the member itself for its log's end first, so that
 /// timing never makes a lag negative.
 pub(super) async fn ask(
-    client: &Client,
+    members: Partners<'_>,
     own: &Broker,
     expected: &ExpectedBroker,
     controllers: &Controllers,
 ) -> Option<MemberFacts> {
     let elections = expected.elections.as_ref()?;
-    let asked = join_all(elections.others.iter().map(|other| async {
-        let broker = Broker::new(client, other.address.to_string(), TIMEOUT);
-        (other.client_address, others(broker.log_ends().await))
-    }));
+    let asked = join_all(
+        elections
+            .others
+            .iter()
+            .map(|other| async { (other.client_address, others(members.log_ends(other.address).await)) }),
+    );
     let state = controllers.states.get(expected.group.as_str());
     let sync = elections.by_controllers.then(|| match state {
         Some(Fact::Known(state)) => Fact::Known(state.into()),

@@ -20,6 +20,7 @@ mod routes;
 mod services;
 mod silence;
 mod spin;
+mod statistics;
 pub mod survey;
 pub mod topic_routes;
 mod topics;

@@ -2,47 +2,45 @@
 
 use super::{
     TIMEOUT,
-    answers::{others, own, unauthorized},
+    answers::{others, unauthorized},
+    statistics::{self, OwnAnswer, Partners, Statistics},
 };
 use crate::rocketmq::remoting::{Broker, Client, HaStatus};
 use futures_util::future::join_all;
 use rocketmq_agent_domain::{
     desired::{ExpectedBroker, Instance},
     health::{
-        facts::{HaConnection, PairFacts, PartnerFacts, Runtime},
+        facts::{HaConnection, PairFacts, PartnerFacts},
         in_sync::Lag,
     },
     vocabulary::Fact,
 };
 
-/// What a broker says of itself, whether it answered at all, and what it said if it refused.
-type Own = (Fact<Runtime>, bool, Option<String>);
 /// How far the log of another member reaches, and what that member said if it refused.
 type Answer = (Fact<PartnerFacts>, Option<String>);
 
 /// Asks a broker and those that it replicates with for their offsets, slaves first. What a master receives in between
 /// then counts as lag, and a lag is never negative.
-pub(super) async fn ask(client: &Client, broker: &Broker, expected: &ExpectedBroker) -> (Own, Vec<Answer>) {
+pub(super) async fn ask(
+    members: Partners<'_>,
+    (broker, kept): (&Broker, Option<&Statistics>),
+    expected: &ExpectedBroker,
+) -> (OwnAnswer, Vec<Answer>) {
     let partners = || async {
         join_all(expected.partners.iter().map(|partner| async {
-            let answer = Broker::new(client, partner.address.to_string(), TIMEOUT).log_ends().await;
+            let answer = members.log_ends(partner.address).await;
             let refused = unauthorized(&answer);
             (others(answer), refused)
         }))
         .await
     };
-    let of_broker = async {
-        let answer = broker.runtime_info().await;
-        let refused = unauthorized(&answer);
-        let (runtime, answered) = own(answer);
-        (runtime, answered, refused)
-    };
+    let of_broker = statistics::ask(broker, kept);
     if expected.master().is_some() {
         let own = of_broker.await;
         (own, partners().await)
     } else {
         let (mut answers, own) = (partners().await, of_broker.await);
-        let end = own.0.known().map_or(0, |it| it.max_offset);
+        let end = own.runtime.known().map_or(0, |it| it.max_offset);
         let lags =
             |(slave, _): &Answer| slave.known().is_some_and(|it| !Lag::between(end, it.max_offset).has_caught_up());
         // A busy master stores megabytes between two answers, which a slave in sync has by now.

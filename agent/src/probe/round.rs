@@ -13,6 +13,7 @@ use super::{
     routes::Routes,
     services::{self, has_master},
     silence::{Track, is_new},
+    statistics::{LogStarts, OwnAnswer, Partners, Statistics},
     topics::{Topics, Unreached},
     users::UserComparisons,
 };
@@ -34,6 +35,7 @@ use rocketmq_agent_domain::{
         facts::{BrokerFacts, HaConnection, Runtime, ServiceFacts},
         forecast::{DiskTrend, is_relieved},
         lag::LagClock,
+        statistics::{is_unfenced, may_be_kept},
     },
     rocketmq::{
         flush,
@@ -41,6 +43,7 @@ use rocketmq_agent_domain::{
         store::{RETENTION, retention},
         timers,
     },
+    runtime::Config,
     vocabulary::{Fact, HostName, InstanceName, Role},
 };
 use std::{
@@ -80,6 +83,8 @@ pub(super) struct Prober {
     /// The client for instances that serve web pages; `None` if it could not be set up.
     web: Option<reqwest::Client>,
     configs: BTreeMap<InstanceName, ReadBack>,
+    statistics: BTreeMap<InstanceName, Statistics>,
+    starts: LogStarts,
     /// One for each member that a broker replicates with.
     replication: BTreeMap<InstanceName, Vec<Replication>>,
     tracks: BTreeMap<InstanceName, Track>,
@@ -100,6 +105,8 @@ impl Default for Prober {
             client: Client::new(TIMEOUT),
             web: web::to_agents(TIMEOUT).ok(),
             configs: BTreeMap::new(),
+            statistics: BTreeMap::new(),
+            starts: LogStarts::default(),
             replication: BTreeMap::new(),
             tracks: BTreeMap::new(),
             lags: BTreeMap::new(),
@@ -122,6 +129,8 @@ struct InstanceAnswers {
     config: Option<BTreeMap<String, String>>,
     /// Whether it answered at all, even with a refusal.
     answered: bool,
+    /// A broker's statistics are those of an earlier round.
+    is_kept: bool,
 }
 
 impl Prober {
@@ -143,14 +152,16 @@ impl Prober {
         });
         let asked = join_all(asked).await;
         let mut services = Services::new();
-        for ((instance, pid), InstanceAnswers { mut facts, config, answered }) in running.into_iter().zip(asked) {
+        for ((instance, pid), InstanceAnswers { mut facts, config, answered, is_kept }) in
+            running.into_iter().zip(asked)
+        {
             let name = instance.launch.instance.clone();
             let answered = answered || config.is_some();
             if let Some(config) = config {
                 self.configs.insert(name.clone(), ReadBack { pid, at: Instant::now(), config });
             }
             if let (ServiceFacts::Broker(broker), Some(expected)) = (&mut facts, &instance.broker) {
-                self.note(instance, pid, expected, broker);
+                self.note(instance, pid, expected, broker, is_kept);
                 broker.missing_topics = match instance.launch.role {
                     Role::Slave => self.copied.look(&self.client, &name, pid, expected).await,
                     _ => self.topics.look(&self.client, &name, pid, expected, views).await,
@@ -169,14 +180,14 @@ impl Prober {
         (services, has_master(views, &desired.cluster))
     }
 
-    /// Makes the next round read every configuration again.
+    /// Makes the next round read every configuration and all statistics again.
     pub(super) fn forget_configs(&mut self) {
         self.configs.clear();
+        self.statistics.clear();
     }
 
-    /// Adds the facts that need more than one round, such as trends.
-    fn note(&mut self, instance: &Instance, pid: u32, expected: &ExpectedBroker, facts: &mut BrokerFacts) {
-        let name = &instance.launch.instance;
+    /// Adds the trends of statistics that were read now.
+    fn note_trends(&mut self, name: &InstanceName, pid: u32, facts: &mut BrokerFacts) {
         let now = self.began.elapsed();
         if let Fact::Known(Runtime {
             disk_used, filling, delay_queues, dispatch, max_offset, earliest_message, ..
@@ -192,6 +203,28 @@ impl Prober {
             if let Some(lag) = dispatch {
                 of_dispatch.see(now, pid, *max_offset, lag);
             }
+        }
+    }
+
+    /// Adds the facts that need more than one round, and keeps the statistics of a calm broker.
+    fn note(
+        &mut self,
+        instance: &Instance,
+        pid: u32,
+        expected: &ExpectedBroker,
+        facts: &mut BrokerFacts,
+        is_kept: bool,
+    ) {
+        let (name, now) = (&instance.launch.instance, self.began.elapsed());
+        if !is_kept {
+            self.note_trends(name, pid, facts);
+        }
+        match facts.runtime.known().filter(|_| may_be_kept(expected, facts)) {
+            Some(_) if is_kept => {}
+            Some(runtime) => {
+                drop(self.statistics.insert(name.clone(), Statistics::new(instance, pid, runtime.clone())))
+            }
+            None => drop(self.statistics.remove(name)),
         }
         let own = facts.runtime.known().map(|own| own.max_offset);
         let replication = self.replication.entry(name.clone()).or_default().iter_mut();
@@ -255,45 +288,30 @@ impl Prober {
         let Some(expected) = &instance.broker else {
             if instance.launch.role == Role::Controller {
                 let (facts, answered) = controllers.facts(instance.address);
-                return InstanceAnswers { facts: ServiceFacts::Controller(facts), config: None, answered };
+                return InstanceAnswers {
+                    facts: ServiceFacts::Controller(facts),
+                    config: None,
+                    answered,
+                    is_kept: false,
+                };
             }
             let (facts, answered) = services::ask(&self.client, self.web.as_ref(), instance).await;
-            return InstanceAnswers { facts, config: None, answered };
+            return InstanceAnswers { facts, config: None, answered, is_kept: false };
         };
         let broker = Broker::new(&self.client, instance.address.to_string(), TIMEOUT);
         let connections = ha.get(&instance.launch.instance).map_or(&[][..], Vec::as_slice);
-        // A master without a slave may be told at any moment to go on alone.
-        let stands = |it: &Fact<HaConnection>| *it == Fact::Known(HaConnection::Standing);
-        let is_settled = expected.replicas.is_none() || connections.iter().all(stands);
-        let kept = self.configs.get(&instance.launch.instance).filter(|kept| {
-            is_settled && kept.pid == pid && kept.at.elapsed() < CONFIG_EVERY && agrees(&kept.config, expected)
-        });
-        let ask_config = async {
-            match kept {
-                Some(kept) => (Fact::Known(kept.config.clone()), None),
-                None => match broker.config().await {
-                    Ok(config) => {
-                        let online = expected.live.keys().chain(expected.unnamed.keys());
-                        let live: BTreeSet<&str> = online.map(|key| key.name()).collect();
-                        let is_ours = |key: &String| {
-                            WATCHED.contains(&key.as_str())
-                                || expected.config.contains_key(key)
-                                || live.contains(key.as_str())
-                        };
-                        let ours: BTreeMap<_, _> = config.into_iter().filter(|(key, _)| is_ours(key)).collect();
-                        (Fact::Known(ours.clone()), Some(ours))
-                    }
-                    Err(error) => (Fact::from(Err(error)), None),
-                },
-            }
+        let kept = self.statistics.get(&instance.launch.instance).filter(|it| it.fit(instance, pid));
+        let offsets = async |kept: Option<&Statistics>| {
+            let partners = Partners { client: &self.client, starts: &self.starts, is_calm: kept.is_some() };
+            let (own, answers) = pairs::ask(partners, (&broker, kept), expected).await;
+            (own, answers, members::ask(partners, &broker, expected, controllers).await)
         };
-        let offsets = async {
-            let (own, partners) = pairs::ask(&self.client, &broker, expected).await;
-            let members = members::ask(&self.client, &broker, expected, controllers).await;
-            (own, partners, members)
-        };
-        let (((mut runtime, answered, unauthorized), partners, members), (config, read)) =
-            join(offsets, ask_config).await;
+        let (mut found, (config, read)) = join(offsets(kept), self.config(&broker, instance, pid, connections)).await;
+        // A drain counts messages from the first report that shows it.
+        if found.0.is_kept && config.known().is_some_and(|it| !is_unfenced(it)) {
+            found = offsets(None).await;
+        }
+        let (OwnAnswer { mut runtime, answered, unauthorized, is_kept }, partners, members) = found;
         let registered = views.iter().map(|(address, view)| (*address, addresses_of(view, expected))).collect();
         if let (Fact::Known(runtime), Some(store)) = (&mut runtime, &instance.launch.store) {
             let refuses = config.known().is_some_and(send_fence::says_so);
@@ -315,7 +333,35 @@ impl Prober {
             lost_address,
             wiped_at: Vec::new(),
         };
-        InstanceAnswers { facts: ServiceFacts::Broker(Box::new(facts)), config: read, answered }
+        InstanceAnswers { facts: ServiceFacts::Broker(Box::new(facts)), config: read, answered, is_kept }
+    }
+
+    /// Returns the keys of a broker that the agent looks at, and the same again if they were read now.
+    async fn config(
+        &self,
+        broker: &Broker,
+        instance: &Instance,
+        pid: u32,
+        connections: &[Fact<HaConnection>],
+    ) -> (Fact<Config>, Option<Config>) {
+        let Some(expected) = &instance.broker else { return (Fact::Known(Config::new()), None) };
+        // A master without a slave may be told at any moment to go on alone.
+        let stands = |it: &Fact<HaConnection>| *it == Fact::Known(HaConnection::Standing);
+        let is_settled = expected.replicas.is_none() || connections.iter().all(stands);
+        let kept = self.configs.get(&instance.launch.instance).filter(|kept| {
+            is_settled && kept.pid == pid && kept.at.elapsed() < CONFIG_EVERY && agrees(&kept.config, expected)
+        });
+        if let Some(kept) = kept {
+            return (Fact::Known(kept.config.clone()), None);
+        }
+        let online = expected.live.keys().chain(expected.unnamed.keys());
+        let live: BTreeSet<&str> = online.map(|key| key.name()).collect();
+        let is_ours = |key: &String| {
+            WATCHED.contains(&key.as_str()) || expected.config.contains_key(key) || live.contains(key.as_str())
+        };
+        let read = broker.config().await.map(|all| all.into_iter().filter(|(key, _)| is_ours(key)).collect::<Config>());
+        let fresh = read.as_ref().ok().cloned();
+        (Fact::from(read), fresh)
     }
 
     async fn namesrv(
@@ -329,7 +375,7 @@ impl Prober {
         let is_new = || is_new(self.tracks.get(&instance.launch.instance), pid, Instant::now());
         let (lacks, answered) = namesrvs.facts(&self.client, instance.address, desired, is_new).await;
         let inside = instance.launch.controller_inside().map(|address| controllers.facts(address).0);
-        InstanceAnswers { facts: ServiceFacts::Namesrv(lacks, inside), config: None, answered }
+        InstanceAnswers { facts: ServiceFacts::Namesrv(lacks, inside), config: None, answered, is_kept: false }
     }
 }
 

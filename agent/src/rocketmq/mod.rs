@@ -3,6 +3,7 @@
 pub mod acl;
 pub mod backlog;
 pub mod declared;
+pub mod dispatch;
 pub mod distribution;
 pub mod downgrade;
 pub mod grpc;

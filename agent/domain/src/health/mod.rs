@@ -40,6 +40,7 @@ pub mod report;
 pub mod routes;
 pub mod service;
 pub mod sighting;
+pub mod statistics;
 pub mod summary;
 pub mod sync_policy;
 pub mod topics;

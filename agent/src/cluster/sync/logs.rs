@@ -17,14 +17,15 @@
 mod queues;
 mod remote;
 
-pub use queues::{QueueComparison, dispatched};
+pub use queues::QueueComparison;
 pub use remote::{PairError, RemoteLog};
 
 use crate::{
     host::{accounts::Account, clock, hands, presence, web::Refusal},
     rocketmq::{
         acl,
-        remoting::{Broker, Client, RuntimeInfo},
+        dispatch::Dispatch,
+        remoting::{Broker, Client},
     },
     store::{
         binds, branches,
@@ -76,6 +77,7 @@ pub struct Logs {
     state_dir: PathBuf,
     /// Allows only one request at a time to read from disk.
     turn: Arc<Turn<()>>,
+    dispatches: Arc<Turn<BTreeMap<InstanceName, Dispatch>>>,
 }
 
 /// The offset at which a log must be cut, or has forked.
@@ -103,7 +105,7 @@ impl Logs {
         restarts: Arc<Restarts>,
         state_dir: PathBuf,
     ) -> Self {
-        Self { desired, pids, account, restarts, state_dir, turn: Arc::default() }
+        Self { desired, pids, account, restarts, state_dir, turn: Arc::default(), dispatches: Arc::default() }
     }
 
     /// Returns this host's member of a group, if it replicates with the one on the host that asks.
@@ -173,14 +175,13 @@ impl Logs {
     }
 
     async fn end_of_broker(&self, member: &Instance) -> Option<u64> {
-        self.runtime_of(member).await?.commit_log_max_offset?.try_into().ok()
+        self.broker(member).log_ends().await.ok()?.max_offset?.try_into().ok()
     }
 
-    async fn runtime_of(&self, member: &Instance) -> Option<RuntimeInfo> {
+    fn broker(&self, member: &Instance) -> Broker {
         let client = Client::new(OWN_BROKER);
         acl::renew(&client, &self.desired.borrow());
-        let broker = Broker::new(&client, member.address.to_string(), OWN_BROKER);
-        broker.runtime_info().await.ok()
+        Broker::new(&client, member.address.to_string(), OWN_BROKER)
     }
 
     pub(super) async fn hashes(&self, group: &str, from: &HostName, asked: Asked) -> Result<Bytes, Refusal> {

@@ -37,7 +37,7 @@ pub use client::{LinkError, held_by};
 pub use driver::start;
 pub use handle::{Ended, Handle};
 pub use join::{Issuer, JoinError, Joins};
-pub use logs::{Logs, PairError, QueueComparison, RemoteLog, dispatched};
+pub use logs::{Logs, PairError, QueueComparison, RemoteLog};
 pub use orders::TakesOrders;
 pub use proposal::Voters;
 pub use reports::{OwnReport, RemoteReports};

@@ -2,10 +2,10 @@
 
 use super::TIMEOUT;
 use crate::{
-    cluster::sync::dispatched,
     converge::{Goal, Jvm, ProcessTask},
     host::{clock, unprivileged},
     replicas::resend::Entry,
+    rocketmq::dispatch::dispatched,
     rocketmq::{
         masters::{self, MastersError},
         remoting::{Broker, TopicConfig},

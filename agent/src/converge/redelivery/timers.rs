@@ -91,9 +91,15 @@ async fn renew(jvm: &Jvm, instance: &Instance, follows: bool) -> Result<bool, St
         // A time in the future comes from a clock that was ahead.
         Deliveries::of_slave(own.filter(|it| of_master.is_none() || it.before <= clock::now()), of_master)
     } else {
-        // The probe's figure may be a round old.
-        let behind = jvm.fact(|it| it.runtime.known()?.timer_behind).map(|it| (it + TIMEOUT).as_millis() as u64);
-        behind.map(|it| Deliveries { before: Timestamp(clock::now().0.saturating_sub(it)), has_followed: false })
+        // The probe's figure may be a minute old. It only tells that the broker's first minute is over.
+        let reached = match jvm.fact(|it| it.runtime.known()?.timer_behind) {
+            Some(_) => position(&jvm.broker(instance, TIMEOUT)).await.ok().map(|(at, _)| at),
+            None => None,
+        };
+        // A timer that the broker has taken from its wheel may not be stored yet.
+        let reached =
+            reached.filter(|at| *at <= clock::now()).map(|at| at.0.saturating_sub(TIMEOUT.as_millis() as u64));
+        reached.map(|at| Deliveries { before: Timestamp(at), has_followed: false })
     };
     deliveries.iter().filter(|it| own != Some(**it)).try_for_each(|it| note.write(it))?;
     Ok(deliveries.is_some())

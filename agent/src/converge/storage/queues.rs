@@ -2,9 +2,12 @@
 //! difference becomes a warning, and a request for a restart.
 
 use crate::{
-    cluster::sync::{RemoteLog, dispatched},
+    cluster::sync::RemoteLog,
     converge::{Goal, Jvm, ProcessTask, metadata::master_of, process::is_silence},
-    rocketmq::remoting::{Broker, RemotingError},
+    rocketmq::{
+        dispatch::Dispatch,
+        remoting::{Broker, RemotingError},
+    },
     store::{commit_log::LocalLog, queues},
     supervise::restarts::Reason,
     tasks::{
@@ -37,6 +40,7 @@ struct Watch {
     log: RemoteLog,
     began: Instant,
     comparisons: Comparisons,
+    dispatch: Dispatch,
 }
 
 #[derive(Default)]
@@ -62,7 +66,8 @@ impl ProcessTask for QueueCheck {
         self.0.take_if(|it| it.host != master.host);
         let watch = self.0.get_or_insert_with(|| {
             let log = RemoteLog::new(master.host.clone(), Arc::clone(book), expected.group.clone());
-            Watch { host: master.host.clone(), log, began: Instant::now(), comparisons: Comparisons::default() }
+            let (comparisons, dispatch) = Default::default();
+            Watch { host: master.host.clone(), log, began: Instant::now(), comparisons, dispatch }
         });
         let look = watch.look(jvm, instance, master).await;
         // The last verdict matters most when the master has just been lost.
@@ -85,7 +90,7 @@ impl Watch {
         if !self.comparisons.is_due(stamp, self.began.elapsed()) {
             return Ok(());
         }
-        let end = self.comparisons.end(dispatched(&own.runtime_info().await?));
+        let end = self.comparisons.end(self.dispatch.ask(&own, Some(jvm.pid)).await?);
         let (Some(end), Some(store)) = (end, &instance.launch.store) else { return Ok(()) };
         let log = LocalLog::new(store.commit_log.clone(), jvm.inputs.account);
         let Some(mut found) = self.log.compare_queues(&log, &store.root, end).await? else { return Ok(()) };

@@ -132,7 +132,7 @@ impl Watch {
         every: Option<Duration>,
         restarts: &Restarts,
     ) -> anyhow::Result<()> {
-        let has_grown = seen.answers && self.record(scrubber, seen.max_offset).await?;
+        let has_grown = seen.answers && self.record(scrubber, seen).await?;
         let mut suspects = Vec::new();
         if has_grown || self.listed.is_none_or(|at| at.elapsed() >= IDLE) {
             self.listed = Some(Instant::now());
@@ -185,16 +185,20 @@ impl Watch {
     }
 
     /// Records the checksums of new bytes. Returns whether there were any.
-    async fn record(&mut self, scrubber: &Scrubber, reported: Option<u64>) -> anyhow::Result<bool> {
+    async fn record(&mut self, scrubber: &Scrubber, seen: &InstanceReport) -> anyhow::Result<bool> {
         let (log, sums) = (scrubber.healer.log.cached(), &scrubber.healer.sums);
         // An idle broker is not asked. The report is some seconds old.
-        if let Some(end) = self.recorded.filter(|end| reported <= Some(*end))
+        if let Some(end) = self.recorded.filter(|end| seen.max_offset <= Some(*end))
             && log.with(move |files| files.bytes(end..end + 8)).await?.iter().all(|byte| *byte == 0)
         {
             return Ok(false);
         }
-        let end = scrubber.broker.log_ends().await.ok().and_then(|ends| u64::try_from(ends.max_offset?).ok());
-        let Some(end) = end else { return Ok(true) };
+        let is_5 = seen.version.as_ref().is_some_and(|it| it.starts_with("V5"));
+        let mut end = if is_5 { scrubber.broker.log_end_of_5().await.ok() } else { None };
+        if end.is_none() {
+            end = scrubber.broker.log_ends().await.ok().and_then(|ends| ends.max_offset);
+        }
+        let Some(end) = end.and_then(|it| u64::try_from(it).ok()) else { return Ok(true) };
         let from = self.recorded.or_else(|| sums.end()).unwrap_or_default().clamp(end.saturating_sub(MOST_NEW), end);
         if from < end {
             sums.record(&log, from..end).await?;

@@ -4,10 +4,7 @@ use super::{Logs, PairError, RemoteLog, failed};
 use crate::{
     cluster::sync::LinkError,
     host::{presence, untrusted, web::Refusal},
-    rocketmq::{
-        remoting::{self, RuntimeInfo},
-        tables::LONGEST,
-    },
+    rocketmq::{remoting, tables::LONGEST},
     store::{
         commit_log::{LocalLog, LogError},
         delivered,
@@ -46,12 +43,6 @@ enum Query {
     Tables(BTreeSet<String>),
     /// The offset of the first entry in 8 bytes, then the entries.
     Entries(String, u32, Range<u64>),
-}
-
-/// Returns up to where a running broker has put its messages into queues.
-pub fn dispatched(runtime: &RuntimeInfo) -> Option<u64> {
-    let behind: i64 = runtime.raw.get("dispatchBehindBytes")?.parse().ok()?;
-    runtime.commit_log_max_offset?.saturating_sub(behind.max(0)).try_into().ok()
 }
 
 fn json(answer: &impl Serialize) -> Vec<u8> {
@@ -102,7 +93,9 @@ impl Logs {
     }
 
     async fn dispatched(&self, member: &Instance) -> Option<u64> {
-        dispatched(&self.runtime_of(member).await?)
+        let (name, mut all) = (&member.launch.instance, self.dispatches.lock().await);
+        let pid = self.pids.borrow().get(name).copied();
+        all.entry(name.clone()).or_default().ask(&self.broker(member), pid).await.ok()?
     }
 }
 
