@@ -21,9 +21,8 @@ pub fn locate(config: &Path) {
     FILE.get_or_init(|| config.with_file_name("hands-off"));
 }
 
-/// A failing disk does not switch them on. A broker's account may have no right to look.
 pub fn are_off() -> bool {
-    FILE.get().is_some_and(|file| super::presence::known(file).unwrap_or_else(|error| !error.is_denied()))
+    FILE.get().is_some_and(|file| super::presence::forbids(file))
 }
 
 /// Returns who has switched them off, and why. An empty or unreadable file counts too.

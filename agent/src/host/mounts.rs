@@ -39,7 +39,7 @@ impl MissingMounts {
     }
 }
 
-fn fstab() -> Result<String, FileError> {
+pub(super) fn fstab() -> Result<String, FileError> {
     let path = Path::new("/etc/fstab");
     let bytes = untrusted::if_there(paths::read(path)).map_err(files::failed(Doing::Read, path))?;
     Ok(String::from_utf8_lossy(&bytes.unwrap_or_default()).into_owned())
@@ -78,10 +78,16 @@ pub fn real(path: &Path) -> PathBuf {
     path
 }
 
-/// Both tables have the mount point as their second word (fstab(5)).
+/// Returns the mount point and the options of each line of a table of fstab(5), such as /proc/self/mounts.
+pub(super) fn entries(table: &str) -> impl Iterator<Item = (PathBuf, &str)> {
+    table.lines().filter(|line| !line.trim_start().starts_with('#')).filter_map(|line| {
+        let mut words = line.split_whitespace();
+        Some((words.nth(1)?.replace("\\040", " ").into(), words.nth(1).unwrap_or_default()))
+    })
+}
+
 fn points(table: &str) -> Vec<PathBuf> {
-    let lines = table.lines().filter(|line| !line.trim_start().starts_with('#'));
-    lines.filter_map(|line| Some(line.split_whitespace().nth(1)?.replace("\\040", " ").into())).collect()
+    entries(table).map(|(point, _)| point).collect()
 }
 
 fn missing_in(wanted: &str, mounted: &str) -> Vec<PathBuf> {

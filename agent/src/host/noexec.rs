@@ -1,6 +1,6 @@
 //! Finds the mount option `noexec` below a JVM's temporary folder, into which RocksDB unpacks its library.
 
-use super::{procfs, untrusted::paths};
+use super::{mounts, procfs};
 use rocketmq_agent_domain::{
     desired::{Instance, launch::Launch},
     observed::ended::finding::NOEXEC,
@@ -24,18 +24,15 @@ pub fn mount(launch: &Launch) -> Option<PathBuf> {
     // A remount does not reach the agent's own namespace.
     let mounted = procfs::read("1/mounts").or_else(|_| procfs::read("self/mounts")).ok()?;
     let (point, has_option) = entry(&mounted, &folder)?;
-    let gets_it =
-        || paths::read_to_string("/etc/fstab").is_ok_and(|it| entry(&it, &folder) == Some((point.clone(), true)));
+    let gets_it = || mounts::fstab().is_ok_and(|it| entry(&it, &folder) == Some((point.clone(), true)));
     (has_option || gets_it()).then_some(point)
 }
 
 /// Returns a folder's mount point in a table of fstab(5), and whether it has the option. The last word on it counts.
 fn entry(table: &str, folder: &Path) -> Option<(PathBuf, bool)> {
-    let all = table.lines().filter(|line| !line.trim_start().starts_with('#')).filter_map(|line| {
-        let mut words = line.split_whitespace();
-        let (point, options) = (PathBuf::from(words.nth(1)?.replace("\\040", " ")), words.nth(1)?);
+    let all = mounts::entries(table).map(|(point, options)| {
         let last = options.rsplit(',').find(|it| ["exec", "noexec", "user", "users"].contains(it));
-        Some((point, last.is_some_and(|it| it != "exec")))
+        (point, last.is_some_and(|it| it != "exec"))
     });
     all.filter(|(point, _)| folder.starts_with(point)).max_by_key(|(point, _)| point.components().count())
 }

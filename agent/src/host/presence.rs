@@ -17,6 +17,12 @@ pub fn known(path: &Path) -> Result<bool, FileError> {
     Ok(of(path).known()?.is_some())
 }
 
+/// Returns whether a note that forbids something is there. A failing disk does not lift it, but an account that may not
+/// look is no sign of it.
+pub fn forbids(note: &Path) -> bool {
+    known(note).unwrap_or_else(|error| !error.is_denied())
+}
+
 fn look(path: &Path) -> std::io::Result<Option<()>> {
     #[cfg(test)]
     untrusted::faults::check(path, untrusted::faults::Access::Read)?;

@@ -57,10 +57,7 @@ impl Quarantine {
     pub fn cause(&self) -> Option<Cause> {
         let Location { address, nat } = self.location;
         if nat {
-            // Only root may look. The command of another user is no sign of a clone.
-            presence::known(&self.note)
-                .unwrap_or_else(|error| !error.is_denied())
-                .then(|| finding::ADDRESS_OF_ANOTHER.with(&[("address", &address)]))
+            presence::forbids(&self.note).then(|| finding::ADDRESS_OF_ANOTHER.with(&[("address", &address)]))
         } else {
             missing(address)
         }
