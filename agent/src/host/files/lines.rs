@@ -52,7 +52,12 @@ impl Lines {
         let mut rest = line.as_bytes();
         let written = reserve::with_room(&self.0, || {
             while !rest.is_empty() {
-                rest = &rest[file.write(rest).map_err(failed(Doing::Write, &self.0))?..];
+                let count = match file.write(rest) {
+                    Ok(0) => Err(io::ErrorKind::WriteZero.into()),
+                    Err(error) if error.kind() == io::ErrorKind::Interrupted => Ok(0),
+                    count => count,
+                };
+                rest = &rest[count.map_err(failed(Doing::Write, &self.0))?..];
             }
             Ok(())
         });
