@@ -37,10 +37,7 @@ impl Plans {
         let turns = turns.map(|(host, it)| (it.instance.to_string(), Some(host.clone())));
         let moves = report.operations().into_iter().filter(|it| !it.is_overdue);
         let moves = moves.filter_map(|it| Some((it.group.as_ref()?.to_string(), None)));
-        let has_crashed = |name: &str| {
-            report.instances().any(|(_, it)| it.instance.as_str() == name && it.failures > 0 && !it.answers)
-        };
-        Self { instances: turns.chain(moves).filter(|(name, _)| !has_crashed(name)).collect() }
+        Self { instances: turns.chain(moves).filter(|(name, _)| !has_crashed(name, report)).collect() }
     }
 
     pub fn is_empty(&self) -> bool {
@@ -79,8 +76,13 @@ impl Plans {
     /// Returns whether a cluster still shows what these steps, which have ended, have caused.
     pub fn linger(&self, report: &ClusterReport) -> bool {
         report.silent().next().is_none()
+            && !self.instances.iter().any(|(name, _)| has_crashed(name, report))
             && super::cluster(report).iter().any(|it| it.weight < Weight::Waits && self.explain(it))
     }
+}
+
+fn has_crashed(name: &str, report: &ClusterReport) -> bool {
+    report.instances().any(|(_, it)| it.instance.as_str() == name && it.failures > 0 && !it.answers)
 }
 
 /// Returns a warning if one host has all masters, and `cluster rebalance` would change that.

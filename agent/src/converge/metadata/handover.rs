@@ -15,7 +15,7 @@ use crate::{
 };
 use rocketmq_agent_domain::{
     admission::{offsets::deleted_groups, queue_repair::may_delete},
-    desired::{ExpectedBroker, Instance},
+    desired::{ExpectedBroker, Instance, send_fence},
     health::{permission, topics},
     rocketmq::online::PERMISSION,
     vocabulary::Role,
@@ -28,13 +28,16 @@ use std::{
 /// The pause between two looks for a drain, which lasts 35 s or more.
 const LOOK: Duration = Duration::from_secs(10);
 const EVERY: Duration = Duration::from_secs(1);
-/// The pause is at least so many times as long as the last copy took, in case a master stays drained.
+/// A master that is read-only for longer is in no drain.
+const LONGEST: Duration = Duration::from_secs(330);
+/// The pause is at least so many times as long as the last copy took, so that long tables cost little.
 const SPARING: u32 = 5;
 
 #[derive(Default)]
 pub(in crate::converge) struct HandoverTables {
-    /// When the master was last found to take sends.
+    /// When the master was last found not to be drained.
     serves_at: Option<Instant>,
+    drained_since: Option<Instant>,
 }
 
 impl ProcessTask for HandoverTables {
@@ -62,9 +65,14 @@ impl HandoverTables {
         if self.serves_at.is_some_and(|at| at.elapsed() < LOOK) {
             return Ok(false);
         }
-        let serves = master.config().await?.get(PERMISSION).is_none_or(|it| permission::writes(it));
-        self.serves_at = serves.then(Instant::now);
-        Ok(!serves)
+        let config = master.config().await?;
+        // A master that refuses sends may have just been elected, and lack what this member has.
+        let is_drained =
+            config.get(PERMISSION).is_some_and(|it| !permission::writes(it)) && !send_fence::says_so(&config);
+        self.drained_since = is_drained.then(|| self.drained_since.unwrap_or_else(Instant::now));
+        let is_due = self.drained_since.is_some_and(|at| at.elapsed() < LONGEST);
+        self.serves_at = (!is_due).then(Instant::now);
+        Ok(is_due)
     }
 }
 

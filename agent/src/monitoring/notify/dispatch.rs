@@ -165,13 +165,12 @@ impl Dispatcher {
 
     /// Returns the planned steps that run or have just ended; `None` while the effects of ended ones last.
     fn plans(&mut self, cluster: &ClusterReport, now: Instant) -> Option<Plans> {
-        let present = Plans::of(cluster);
         self.plans.take_if(|(_, at)| now > *at + AFTERMATH);
-        if !present.is_empty() {
-            return Some(self.plans.insert((present, now)).0.clone());
+        if self.plans.as_ref().is_some_and(|(last, _)| last.linger(cluster)) {
+            return None;
         }
-        Some(self.plans.clone().map_or(present, |(last, _)| last))
-            .filter(|last| last.is_empty() || !last.linger(cluster))
+        self.plans = Some((Plans::of(cluster), now)).filter(|(it, _)| !it.is_empty()).or(self.plans.take());
+        Some(self.plans.clone().map(|(plans, _)| plans).unwrap_or_default())
     }
 
     /// Waits until an attempt ends; `None` if none runs.

@@ -5,7 +5,7 @@ use super::{
     write,
 };
 use crate::{host::accounts, monitoring::notify::dispatch::Dispatcher};
-use rocketmq_agent_domain::health::cluster::ClusterReport;
+use rocketmq_agent_domain::{health::cluster::ClusterReport, vocabulary::Role};
 use std::{
     fs,
     sync::{
@@ -188,4 +188,34 @@ async fn a_program_of_each_host_runs_there_after_a_start_and_when_masters_change
     host.cluster.hosts[0].report.as_mut().unwrap().instances[1].answers = false;
     assert_eq!(host.rounds(135, 180).await, [135]);
     assert_eq!(fs::read_to_string(out.path()).unwrap(), "[]\n[broker-a]\n[]\n");
+}
+
+/// Swaps the roles of broker-a's members, while an operation does so or without one.
+async fn attempts_after_a_new_master(format: &str, is_planned: bool) -> usize {
+    let server = web(|_, _| answer(200, &[], "ok")).await;
+    let mut host = Host::new("vm1", &webhook(server.port, format));
+    let text = include_str!(concat!(env!("CARGO_MANIFEST_DIR"), "/tests/fixtures/incidents/healthy.json"));
+    host.cluster = ClusterReport { seen_from: host.cluster.seen_from.clone(), ..serde_json::from_str(text).unwrap() };
+    host.rounds(0, 90).await;
+    let operation = serde_json::json!([{
+        "name": "switchover-broker-a", "author": null, "asked_on": null, "asked_at": null, "waits_since": 0,
+        "waits": {"id": "operation-waits", "what": "", "fix": ""}, "group": "broker-a",
+    }]);
+    if is_planned {
+        host.cluster.hosts[0].report.as_mut().unwrap().operations = serde_json::from_value(operation).unwrap();
+    }
+    host.at(105).await;
+    for report in host.cluster.hosts.iter_mut().filter_map(|it| it.report.as_mut()) {
+        report.operations.clear();
+        let member = report.instances.iter_mut().find(|it| it.instance.as_str() == "broker-a").unwrap();
+        member.role = if member.role == Role::Master { Role::Slave } else { Role::Master };
+    }
+    host.rounds(120, 300).await.len()
+}
+
+#[tokio::test]
+async fn a_planned_change_of_master_reaches_only_those_that_may_move_an_address() {
+    assert_eq!(attempts_after_a_new_master("slack", true).await, 0);
+    assert_eq!(attempts_after_a_new_master("slack", false).await, 1);
+    assert_eq!(attempts_after_a_new_master("json", true).await, 1);
 }
