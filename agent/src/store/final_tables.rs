@@ -37,11 +37,10 @@ pub struct FinalTables {
     files: BTreeMap<String, String>,
 }
 
-/// Returns for how long a store has been closed; `None` if it is open or does not tell.
-fn age(store: &Path) -> Result<Option<Duration>, FileError> {
-    let written = untrusted::file(&store.join(LAST_WRITE)).and_then(|it| it.metadata()?.modified()).ok();
-    let is_open = presence::known(&store.join("abort"))?;
-    Ok(written.filter(|_| !is_open).map(|at| clock::now().since(Timestamp::from(at))))
+/// Returns for how long no broker has run on a store; `None` if the store does not tell.
+fn age(store: &Path) -> Option<Duration> {
+    let written = untrusted::file(&store.join(LAST_WRITE)).and_then(|it| it.metadata()?.modified()).ok()?;
+    Some(clock::now().since(Timestamp::from(written)))
 }
 
 fn is_table(text: &str, key: &str) -> bool {
@@ -55,7 +54,8 @@ impl FinalTables {
     /// A file cannot be read.
     pub fn read(store: &Path, account: Option<Account>) -> Result<Option<Self>, FileError> {
         as_broker(store, account, || {
-            let (Some(age), mut files) = (age(store)?, BTreeMap::new()) else { return Ok(None) };
+            let is_closed = !presence::known(&store.join("abort"))?;
+            let (Some(age), mut files) = (age(store).filter(|_| is_closed), BTreeMap::new()) else { return Ok(None) };
             for (name, _) in FILES {
                 let text = String::from_utf8(bytes(&store.join("config").join(name))?);
                 files.extend(text.ok().map(|text| (name.to_owned(), text)));
@@ -72,7 +72,7 @@ impl FinalTables {
     pub fn replace_those_of(&self, store: &Path, account: Option<Account>) -> Result<bool, FileError> {
         let tables = FILES.map(|(name, key)| self.files.get(name).filter(|it| is_table(it, key)).map(|it| (name, it)));
         as_broker(store, account, || {
-            if tables[..3].contains(&None) || age(store)?.is_none_or(|own| self.age > own + TOGETHER) {
+            if tables[..3].contains(&None) || age(store).is_none_or(|own| self.age > own + TOGETHER) {
                 return Ok(false);
             }
             for (name, text) in tables.iter().flatten() {
@@ -104,6 +104,8 @@ mod tests {
 
     fn is_taken(master: &TempDir) -> bool {
         let (heir, tables) = (store("deleted", 100), FinalTables::read(master.path(), None).unwrap());
+        // An heir that has fetched its master's last messages is left open, so that its broker recovers them.
+        fs::write(heir.path().join("abort"), "").unwrap();
         let is_taken = tables.is_some_and(|it| it.replace_those_of(heir.path(), None).unwrap());
         let has_deleted = |name| fs::read_to_string(heir.path().join("config").join(name)).unwrap().contains("deleted");
         assert!(FILES[..3].iter().all(|(name, _)| has_deleted(name) != is_taken));
