@@ -76,8 +76,10 @@ impl Watch {
         let broker = Broker::new(client, address.to_string(), TIMEOUT);
         let found = self.survey.through(client, &desired.proxies).of(&broker, &[], &desired.declared).await;
         // Dead letters with a limit are counted again, so that their finding ends when they are deleted.
-        let is_read =
-            |it: &Backlog| it.standing() > Standing::Behind || it.kind() == Kind::DeadLetters && it.max_lag.is_none();
+        let is_read = |it: &Backlog| match it.standing() {
+            Standing::Deleted => it.lag == 0,
+            standing => standing > Standing::Behind || it.kind() == Kind::DeadLetters && it.max_lag.is_none(),
+        };
         self.read_to = it
             .max_offset
             .filter(|_| !self.survey.has_questions() && found.as_ref().is_ok_and(|all| all.iter().all(is_read)));
