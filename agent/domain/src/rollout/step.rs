@@ -131,24 +131,10 @@ fn go_on(record: Record, facts: &Facts<'_>) -> Next {
             Some(_) => (None, Act::Nothing, None),
             None if !is_wanted || !is_same_process || at.is_none() => (None, Act::Nothing, None),
             None if others_announced(&record, facts) => (Some(record), Act::Nothing, None),
-            // A master that nobody finds has no writers, so it needs no drain.
-            None if record.role == Role::Master && !is_lost(seen) => {
-                let elected = at.and_then(|at| facts.order.get(at)).is_some_and(|seat| seat.role == Role::Member);
-                let next = match elected {
-                    // Without another group, clients have nowhere to go meanwhile.
-                    true if facts.by_controllers && !lend::is_wanted(&record.instance, facts) => Phase::HandingOver,
-                    // The group elects another master within seconds, so clients need not be sent elsewhere.
-                    true if !facts.by_controllers => Phase::Stopping,
-                    _ => Phase::Draining,
-                };
+            None => {
+                let next = first_phase(&record, seen, facts);
                 (Some(record.to(next, facts.now)), Act::Nothing, None)
             }
-            None if record.leaves_master_alone
-                || record.role == Role::Slave && lend::is_wanted(&record.instance, facts) =>
-            {
-                (Some(record.to(Phase::MasterDrains, facts.now)), Act::Nothing, None)
-            }
-            None => (Some(record.to(Phase::Stopping, facts.now)), Act::Nothing, None),
         },
         // A slave lost no permission, so there is nothing to restore.
         Phase::MasterDrains if at.is_none() || !is_same_process || !is_wanted => (None, Act::Nothing, None),
@@ -179,6 +165,24 @@ fn go_on(record: Record, facts: &Facts<'_>) -> Next {
         Phase::Starting if is_back(seen) => restore(record, seen),
         Phase::Starting => await_readiness(record, seen, facts),
         Phase::Restoring => restore(record, seen),
+    }
+}
+
+/// Returns the phase with which an announced turn begins.
+fn first_phase(record: &Record, seen: &InstanceReport, facts: &Facts<'_>) -> Phase {
+    let seat = facts.seat(&record.instance).and_then(|at| facts.order.get(at));
+    let (is_elected, has_substitute) =
+        (seat.is_some_and(|it| it.role == Role::Member), lend::is_wanted(&record.instance, facts));
+    match record.role {
+        // A master that nobody finds has no writers, so it needs no drain.
+        Role::Master if is_lost(seen) => Phase::Stopping,
+        // The group elects another master within seconds, so clients need not be sent elsewhere.
+        Role::Master if is_elected && !facts.by_controllers => Phase::Stopping,
+        // Without another group, clients have nowhere to go meanwhile.
+        Role::Master if is_elected && !has_substitute => Phase::HandingOver,
+        Role::Master => Phase::Draining,
+        Role::Slave if has_substitute || record.leaves_master_alone => Phase::MasterDrains,
+        _ => Phase::Stopping,
     }
 }
 
