@@ -22,7 +22,7 @@ use crate::{
     },
     vocabulary::{Cause, Fact, Role, Size},
 };
-use std::fmt::Display;
+use std::{collections::BTreeMap, fmt::Display};
 
 /// This many new replication connections in three minutes are more than a restart causes.
 const LOOPS: usize = 6;
@@ -81,6 +81,10 @@ pub(super) fn judge_broker(
         tell_of_sends(expected, facts, findings);
     }
     judge_replication(instance.launch.role, expected, facts, runtime, report, findings);
+    if has_former_role(expected, facts) {
+        // An old master writes until it stops. The agent must not kill it as a slave that is ahead.
+        findings.reasons.retain(|it| !finding::SLAVE_AHEAD.is(it));
+    }
     if report.role == Role::Master {
         if let Some(lag) = runtime.dispatch.filter(|it| it.has_stalled) {
             let size = Size(lag.bytes);
@@ -89,6 +93,17 @@ pub(super) fn judge_broker(
         pressure::judge_timer(runtime, findings);
         delays::judge_delays(&report.instance, facts, findings);
     }
+}
+
+/// Returns whether a process still runs as the master or the slave that it was before a promotion.
+fn has_former_role(expected: &ExpectedBroker, facts: &BrokerFacts) -> bool {
+    let is_master = |config: &BTreeMap<String, String>| config.get("brokerId").map(|id| id == "0");
+    facts
+        .config
+        .known()
+        .and_then(is_master)
+        .zip(is_master(&expected.config))
+        .is_some_and(|(runs, wanted)| runs != wanted)
 }
 
 /// RocketMQ silently drops a value that it does not understand, and anybody can change a key online. If a sync master

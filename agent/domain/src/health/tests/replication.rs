@@ -79,6 +79,19 @@ fn a_slave_ahead_of_its_master_is_an_alarm_on_both() {
 }
 
 #[test]
+fn members_that_still_run_in_their_former_roles_are_not_ahead() {
+    for (name, other_end, id) in [("broker-b", 400u64, "0"), ("broker-a", 2000, "1")] {
+        let report = judged("2m-2s-async", name, |facts| {
+            facts.pairs[0].partner = Fact::Known(PartnerFacts { min_offset: Some(0), max_offset: other_end });
+            if let Fact::Known(config) = &mut facts.config {
+                config.insert("brokerId".to_owned(), id.to_owned());
+            }
+        });
+        assert_eq!(ids(&report.reasons), ["config-differs"], "{name}");
+    }
+}
+
+#[test]
 fn a_slave_whose_next_byte_its_master_has_deleted_is_told_to_begin_anew() {
     let slave = judged("2m-2s-sync", "broker-b", |facts| {
         facts.pairs[0].partner = Fact::Known(PartnerFacts { min_offset: Some(1001), max_offset: 2000 });
