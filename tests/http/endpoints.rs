@@ -226,6 +226,8 @@ async fn openapi_describes_exactly_the_fields_that_are_served() {
     report.config.task_failures = report.instances[1].reasons.clone();
     report.config.notify_failures = report.instances[1].reasons.clone();
     report.instances[1].backlogs = report.instances[2].backlogs.clone();
+    report.instances[1].backlogs[0].is_deleted = true;
+    report.instances[1].access.is_alone = Some(false);
     report.instances[1].resynced_at = Some(Timestamp(1));
     report.instances[1].timers_delivered_before = Some(Timestamp(1));
     report.config.config_hosts.insert(report.host.clone());
@@ -234,7 +236,7 @@ async fn openapi_describes_exactly_the_fields_that_are_served() {
     let waits = Some(cause("id", "what", "fix"));
     report.instances[1].checks.queues = Some(rocketmq_agent_domain::vocabulary::Check::Passed);
     report.instances[1].rollout =
-        Some(Turn { verb: Verb::Renew, phase: Phase::Waits, since: Timestamp(1), waits, leaves_master_alone: false });
+        Some(Turn { verb: Verb::Renew, phase: Phase::Waits, since: Timestamp(1), waits, leaves_master_alone: true });
     let (name, waits, waits_since) = ("stop".into(), cause("id", "what", "fix"), Timestamp(1));
     report.operations.push(OperationReport {
         name,
