@@ -14,10 +14,10 @@ use rocketmq_agent_domain::{
         queues::{Difference, Kind, are_plain},
     },
     health::report::in_words,
-    vocabulary::{HostName, Role, Timestamp},
+    vocabulary::{HostName, Role, Timestamp, chain},
 };
 use std::collections::BTreeSet;
-use tracing::info;
+use tracing::{info, warn};
 
 /// The default of `mappedFileSizeConsumeQueue` (4.5-5.5.0).
 const FILE_SIZE: u64 = 6_000_000;
@@ -47,7 +47,10 @@ impl Seeker<'_> {
         }
         if !topics.is_empty() {
             delivered::replace(store, self.admission.account, &topics, &found.tables.offsets)?;
-            copies::keep_edited(self.launch, self.admission.account)?;
+            // A full disk must not keep the member down for the sake of a copy.
+            if let Err(error) = copies::keep_edited(self.launch, self.admission.account) {
+                warn!(instance = %name, "{name}: its repaired offsets may count as lost: {}", chain(&error));
+            }
         }
         let now = clock::now();
         for difference in found.differences {
