@@ -38,6 +38,7 @@ pub fn suites() -> Vec<Suite<Lab>> {
             "reboots",
             readme("5.5.0"),
             reboots::hosts_that_reboot_in_turn_fail_no_send,
+            reboots::a_reboot_right_after_the_other_hosts_return_fails_no_send,
             reboots::hosts_that_shut_down_together_wait_for_nobody,
             reboots::a_shutdown_stops_waiting_when_the_other_host_is_lost,
         ),

@@ -57,6 +57,21 @@ pub fn hosts_that_reboot_in_turn_fail_no_send(lab: &mut Lab) {
     assert!(answers.iter().all(|(status, end)| *status == Some(3) && ends.contains(&end.as_str())), "{answers:?}");
 }
 
+/// A patch tool that does not ask goes on as soon as the first host's master answers.
+pub fn a_reboot_right_after_the_other_hosts_return_fails_no_send(lab: &mut Lab) {
+    let mut clients = Workload::start(lab, "hurried");
+    lab.vm("vm1").reboot();
+    until(LONG, "the master of vm1 runs", || lab.instance("vm1", GROUPS[0]).is_ok_and(|it| it.answers));
+    println!("  its fences: {:?}", lab.instance("vm1", GROUPS[0]).unwrap().fences);
+    lab.vm("vm2").reboot();
+    lab.until_ready();
+    GROUPS.iter().for_each(|group| clients.until_acknowledged_by(group, 200));
+    let mut verdict = clients.all_is_delivered(lab);
+    verdict.failed.remove("ordered");
+    assert!(verdict.failed.is_empty(), "{:?}", verdict.failed);
+    assert_ne!(last_drain(lab.host("vm2")), "no-substitute");
+}
+
 pub fn hosts_that_shut_down_together_wait_for_nobody(lab: &mut Lab) {
     let mut clients = Workload::start(lab, "together");
     lab.vms.iter().for_each(|vm| drop(vm.exec(&["systemctl", "poweroff"])));

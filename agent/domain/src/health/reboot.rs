@@ -4,6 +4,7 @@
 use super::{
     access::Serves,
     cluster::ClusterReport,
+    fence::Fence,
     finding::{HEIR_UNFIT, HOST_SHUTDOWN},
     quiescence::{Clients, Puts},
     report::{HostReport, InstanceReport, State, in_words},
@@ -23,6 +24,8 @@ use std::{collections::BTreeMap, time::Duration};
 pub const REMEMBERED: Duration = Duration::from_secs(120);
 /// An elected master has ended its fixed quorum by then. Its report does not say so.
 const NOTICED: Duration = Duration::from_secs(15);
+/// How long this host's masters stay in the route for a master that is on its way back. Clients need the rest of the time.
+const PATIENCE: Duration = Duration::from_secs(18);
 /// The time for the elections after a drain.
 pub const HANDOVER: Duration = Duration::from_secs(4);
 /// The drain ends before systemd ends it.
@@ -71,6 +74,8 @@ impl End {
 /// The drain of the host that makes the reports. Its times are by a clock that never goes back.
 #[derive(Debug, Default)]
 pub struct Drain {
+    /// Since when the host announces its shutdown, which takes its masters out of the route.
+    announced: Option<Duration>,
     /// Since when each master is out of the route.
     fenced: BTreeMap<InstanceName, (Timestamp, Puts)>,
 }
@@ -78,7 +83,13 @@ pub struct Drain {
 impl Drain {
     /// Takes in a report, so long after the shutdown began. Returns `None` while the shutdown must wait.
     pub fn look(&mut self, report: &ClusterReport, elapsed: Duration) -> Option<End> {
-        let Some(own) = report.of_host(&report.seen_from).filter(|_| has_substitute(report)) else {
+        let is_replaced = has_substitute(report);
+        let awaits = !is_replaced && returning(report).is_some();
+        if awaits && elapsed < PATIENCE && self.announced.is_none() {
+            return None;
+        }
+        let announced = *self.announced.get_or_insert(elapsed);
+        let Some(own) = report.of_host(&report.seen_from).filter(|_| is_replaced || awaits) else {
             return Some(End::NoSubstitute);
         };
         let now = Timestamp::default() + elapsed;
@@ -86,11 +97,15 @@ impl Drain {
         let busy = masters.filter(|master| !self.has_no_clients(master, now)).count();
         let is_needed = masters_of(own, report).any(|(host, it)| it.sync_lowered == Some(false) && listens(host));
         let has_slave = own.instances.iter().any(|it| it.role == Role::Slave);
-        let is_counted = report.mode.has_controllers() && has_slave && elapsed < NOTICED;
-        match busy == 0 && !is_needed && !is_counted {
+        let is_counted = report.mode.has_controllers() && has_slave && elapsed < announced + NOTICED;
+        match is_replaced && busy == 0 && !is_needed && !is_counted {
             true => Some(End::Drained),
             false => (elapsed >= LONGEST).then_some(End::TimeLimit),
         }
+    }
+
+    pub fn is_announced(&self) -> bool {
+        self.announced.is_some()
     }
 
     fn has_no_clients(&mut self, master: &InstanceReport, now: Timestamp) -> bool {
@@ -103,11 +118,23 @@ impl Drain {
     }
 }
 
+fn stays(report: &ClusterReport, host: &HostName) -> bool {
+    *host != report.seen_from && !report.of_host(host).is_some_and(HostReport::shuts_down)
+}
+
 /// Returns whether a master on another host may take sends. A silent agent proves nothing about its brokers.
 fn has_substitute(report: &ClusterReport) -> bool {
-    let stays =
-        |host: &HostName| *host != report.seen_from && !report.of_host(host).is_some_and(HostReport::shuts_down);
-    members(report).iter().any(|it| stays(it.host) && it.takes_sends > Some(Serves::No))
+    members(report).iter().any(|it| stays(report, it.host) && it.takes_sends > Some(Serves::No))
+}
+
+/// Returns a master on another host that is about to take sends: it starts, or only the fence of its restart is left.
+/// Its agent must hear of the shutdown, or that master would wait for a slave that is gone.
+fn returning(report: &ClusterReport) -> Option<(&HostName, &InstanceReport)> {
+    report.instances().find(|(host, it)| {
+        let is_near = it.state == State::Starting || it.answers && it.fences.contains(&Fence::Restart);
+        let is_free = it.fences.iter().all(|fence| *fence == Fence::Restart);
+        it.role == Role::Master && is_near && is_free && stays(report, host) && report.of_host(host).is_some()
+    })
 }
 
 /// Returns the masters of a host's slaves, if they would lack a copy without that slave.
@@ -160,6 +187,9 @@ pub fn obstacle(report: &ClusterReport) -> Option<Text> {
         }
     }
     if own.instances.iter().any(|it| it.role == Role::Master) && !has_substitute(report) {
+        if let Some((host, it)) = returning(report) {
+            return Some(text!("{} on {host} takes no sends yet", "{host} 上的 {} 还不接收消息", it.instance));
+        }
         return Some(text!(
             "no master on another host takes sends. `rocketmq-agent cluster rebalance` spreads the masters",
             "其他主机上没有接收发送的主节点。`rocketmq-agent cluster rebalance` 会分散主节点"
@@ -224,6 +254,24 @@ mod tests {
     #[test]
     fn it_does_not_wait_if_nobody_can_take_its_clients() {
         assert_eq!([end(&cluster(tell, fenced)), end(&cluster(fenced, fenced))], [(End::NoSubstitute, 0); 2]);
+    }
+
+    #[test]
+    fn it_waits_for_a_master_that_is_on_its_way_back() {
+        let held = |it: &mut InstanceReport| {
+            fenced(it);
+            it.fences.insert(Fence::Restart);
+        };
+        let starting =
+            |it: &mut InstanceReport| (it.state, it.answers, it.sync_lowered) = (State::Starting, false, None);
+        for before in [cluster(held, fenced), cluster(starting, fenced)] {
+            assert_eq!(end(&before), (End::TimeLimit, 55));
+            let (mut drain, after) = (Drain::default(), cluster(alone, fenced));
+            assert!(drain.look(&before, Duration::from_secs(9)).is_none() && !drain.is_announced());
+            let look = |second| drain.look(&after, Duration::from_secs(second)).zip(Some(second));
+            assert_eq!((10..).find_map(look), Some((End::Drained, 45)));
+        }
+        assert!(obstacle(&cluster(held, |_| ())).unwrap().to_string().ends_with("takes no sends yet"));
     }
 
     #[test]

@@ -18,20 +18,23 @@ pub(super) async fn shutdown(State(doors): State<Doors>) -> Json<End> {
         return Json(End::HandsOff);
     }
     let (began, mut drain) = (Instant::now(), Drain::default());
-    doors.shutdown.send_replace(true);
     loop {
         let own = doors.report.borrow().clone();
-        if let Some(own) = own
-            && let report = doors.peers.cluster(&own).await
-            && let Some(mut end) = drain.look(&report, began.elapsed())
-        {
-            let desired = Arc::clone(&doors.desired.borrow());
-            let elections = tokio::time::timeout(HANDOVER, election::before_shutdown(&desired, &report));
-            if end != End::NoSubstitute && elections.await == Ok(true) {
-                end = End::HandedOver;
+        if let Some(own) = own {
+            let report = doors.peers.cluster(&own).await;
+            let end = drain.look(&report, began.elapsed());
+            if drain.is_announced() {
+                doors.shutdown.send_if_modified(|it| !std::mem::replace(it, true));
             }
-            doors.events.note(None, end.in_words());
-            return Json(end);
+            if let Some(mut end) = end {
+                let desired = Arc::clone(&doors.desired.borrow());
+                let elections = tokio::time::timeout(HANDOVER, election::before_shutdown(&desired, &report));
+                if end != End::NoSubstitute && elections.await == Ok(true) {
+                    end = End::HandedOver;
+                }
+                doors.events.note(None, end.in_words());
+                return Json(end);
+            }
         }
         tokio::time::sleep(PAUSE).await;
     }
