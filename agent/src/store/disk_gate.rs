@@ -75,7 +75,7 @@ pub fn reserve(store: &StoreIdentity, end: u64) -> io::Result<u64> {
 }
 
 /// Returns the start offset and the name of each file of a commit log, oldest first.
-fn starts(store: &StoreIdentity) -> io::Result<Vec<(u64, String)>> {
+pub(super) fn starts(store: &StoreIdentity) -> io::Result<Vec<(u64, String)>> {
     let names = files::entries(&store.commit_log).map_err(io::Error::other)?;
     let mut files: Vec<_> = names.into_iter().filter_map(|name| Some((name.parse().ok()?, name))).collect();
     files.sort_unstable();

@@ -16,6 +16,7 @@ pub mod elected;
 pub mod exported;
 pub mod final_tables;
 pub mod first_topics;
+pub mod log_end;
 pub mod lost_tables;
 pub mod mark;
 pub mod master_tables;

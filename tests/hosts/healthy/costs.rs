@@ -22,7 +22,7 @@ const SERVING: [&str; 7] =
 
 /// How often a minute the agents ask a master, by a trace of one agent.
 const REQUESTS: [(RequestCode, u32); 7] = [
-    (RequestCode::GetBrokerHaStatus, 84),
+    (RequestCode::GetBrokerHaStatus, 28),
     (RequestCode::GetAllConsumerOffset, 12),
     (RequestCode::GetAllTopicConfig, 6),
     (RequestCode::GetAllSubscriptionGroupConfig, 6),

@@ -4,5 +4,6 @@ pub(super) mod acks;
 pub(super) mod broker;
 pub mod fences;
 pub(super) mod lease;
+mod lull;
 pub(super) mod registration;
 mod wake_up;
