@@ -1,12 +1,17 @@
 //! The numbered steps of the operations that move no master. [`super::pace`] has those of the others.
 
 use super::{
-    finding, phases,
+    pace::numbered,
+    phases,
     stages::{Scope, stages},
     step::Verb,
 };
 use crate::{
-    health::{cluster::ClusterReport, turn::Phase},
+    health::{
+        cluster::ClusterReport,
+        report::InstanceReport,
+        turn::{self, Phase},
+    },
     language::Text,
     placement::Placement,
     register::document::{
@@ -14,7 +19,7 @@ use crate::{
         intent::{Aim, Intent, Outcome, Resync, Upgrade},
     },
     rollout::{self, InstanceRef},
-    vocabulary::BrokerName,
+    vocabulary::{BrokerName, HostName},
 };
 use std::collections::BTreeSet;
 
@@ -46,6 +51,9 @@ pub(super) fn lines(intent: &Intent, document: &Document, report: &ClusterReport
             let step = text!("one more group changes to mode {mode}", "又一个组改为 {mode} 模式");
             (vec![(step, DRAIN + 2 * (STOP + START)); groups.len()], groups.iter().filter(has_begun).count())
         }
+        Aim::Adopt | Aim::GiveBack if intent.outcome.is_none() => {
+            return Vec::from_iter(of_adoption(intent.aim == Aim::Adopt, report));
+        }
         _ => Itinerary::default(),
     };
     let begun = match intent.outcome {
@@ -54,13 +62,34 @@ pub(super) fn lines(intent: &Intent, document: &Document, report: &ClusterReport
         // The cluster no longer shows how far it came.
         Some(_) => 0,
     };
-    let line = |((step, seconds), number): (&(Text, u64), usize)| {
-        finding::STEP
-            .with(&[("number", &number), ("all", &steps.len()), ("step", step), ("seconds", seconds)])
-            .what
-            .into()
-    };
+    let line = |((step, seconds), number): (&(Text, u64), usize)| line((number, steps.len()), step, *seconds);
     steps.iter().zip(1..).take(begun).map(line).collect()
+}
+
+fn line(place: (usize, usize), step: &Text, seconds: u64) -> Text {
+    numbered(place, step, seconds).what.into()
+}
+
+/// Returns the lines of `host drain`.
+pub fn of_drain(host: &HostName) -> [Text; 2] {
+    let leave = text!("clients leave {host}, and no master waits for it", "客户端离开 {host}，各主节点不再等待它");
+    let count = text!("the command counts the messages that wait on {host}", "命令统计在 {host} 上等待投递的消息");
+    [line((1, 2), &leave, DRAIN + STOP), line((2, 2), &count, 2)]
+}
+
+/// Returns only the step that runs: the hosts choose the order, and no report keeps it.
+fn of_adoption(is_adoption: bool, report: &ClusterReport) -> Option<Text> {
+    let moves = |it: &InstanceReport| {
+        it.rollout.as_ref().is_some_and(|turn| turn.phase.is_in_flight() && turn.verb != turn::Verb::Lend)
+    };
+    let (host, it) = report.instances().find(|(_, it)| moves(it))?;
+    let done = report.instances().filter(|(_, it)| it.foreign != is_adoption && !moves(it)).count();
+    let step = match is_adoption {
+        true => text!("{} on {host} restarts under the agent", "{host} 上的 {} 改由 agent 重新启动", it.instance),
+        false => text!("{} on {host} restarts from its old files", "{host} 上的 {} 按原来的文件重新启动", it.instance),
+    };
+    let seconds = if it.role.is_broker() { DRAIN + STOP + START } else { START };
+    Some(line((done + 1, report.instances().count()), &step, seconds))
 }
 
 fn of_resync(Resync { host, group, last, .. }: &Resync, report: &ClusterReport) -> Itinerary {

@@ -10,7 +10,7 @@ pub mod course;
 mod drain;
 pub mod finding;
 pub mod import;
-mod itinerary;
+pub mod itinerary;
 pub mod membership;
 mod moves;
 pub mod outline;

@@ -59,9 +59,12 @@ pub struct PlannedStep {
 
 impl PlannedStep {
     pub fn cause(&self) -> Cause {
-        let ((number, all), seconds) = (self.place, self.usual.as_secs());
-        finding::STEP.with(&[("number", &number), ("all", &all), ("step", &self.what), ("seconds", &seconds)])
+        numbered(self.place, &self.what, self.usual.as_secs())
     }
+}
+
+pub(super) fn numbered((number, all): (usize, usize), step: &Text, seconds: u64) -> Cause {
+    finding::STEP.with(&[("number", &number), ("all", &all), ("step", step), ("seconds", &seconds)])
 }
 
 /// Returns what happens in a move, with the usual seconds.

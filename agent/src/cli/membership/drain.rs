@@ -17,7 +17,7 @@ use anyhow::bail;
 use rocketmq_agent_domain::{
     health::fence::Fence,
     operations::{
-        finding,
+        finding, itinerary,
         membership::{Operation, OperationError},
         precedence::interruptions,
         preview::{Plan, Request, end_of_drain},
@@ -52,7 +52,10 @@ impl Committed {
         if operation.carried_out(document.text(), &topology, document.placement())?.1 != *document.placement() {
             self.commit(operation, None, &how.message).await?;
         }
+        let [leave, count] = itinerary::of_drain(&host);
+        say(leave)?;
         self.until_drained(&host).await?;
+        say(count)?;
         for group in document.placement().masters_on(&host) {
             match unread::backlog_on(group, &topology, document.placement()).await {
                 Ok(None) => {}

@@ -103,3 +103,22 @@ fn all_masters_on_one_host_is_a_warning_that_names_the_command() {
     let point = explain::planned::masters_on_one_host(&scene.report()).unwrap();
     assert!(point.weight == Weight::Notice && point.next[0].contains("cluster rebalance"));
 }
+
+#[test]
+fn an_adoption_numbers_the_instance_that_restarts() {
+    let mut scene = Scene::new(Aim::Adopt, Edit::Nothing);
+    let all = scene.hosts.iter_mut().flat_map(|it| &mut it.report.as_mut().unwrap().instances);
+    all.skip(1).for_each(|it| it.foreign = true);
+    let steps = |scene: &Scene| {
+        let all = milestones(scene.document.intents().next().unwrap(), &scene.document, &scene.report());
+        Vec::from_iter(all.iter().map(ToString::to_string).filter(|it| it.contains(" of ")))
+    };
+    assert_eq!(steps(&scene), [""; 0]);
+    for (phase, foreign) in [(Phase::Stopping, true), (Phase::Starting, false)] {
+        let slave = scene.instance(2, "broker-a");
+        let turn =
+            Turn { verb: turn::Verb::Renew, phase, since: Timestamp(0), waits: None, leaves_master_alone: false };
+        (slave.rollout, slave.foreign) = (Some(turn), foreign);
+        assert_eq!(steps(&scene), ["2 of 6: broker-a on vm2 restarts under the agent, about 70 s"]);
+    }
+}
