@@ -7,6 +7,7 @@ pub mod backlogs;
 pub mod brief;
 pub mod causes;
 pub mod changes;
+pub mod clocks;
 pub mod complaint;
 pub mod errors;
 pub mod findings;
@@ -105,7 +106,7 @@ pub fn cluster(report: &ClusterReport) -> Vec<Point> {
     }
     let plans = planned::Plans::of(report);
     points.retain(|point| !plans.explain(point));
-    points.extend(planned::masters_on_one_host(report));
+    points.extend(planned::masters_on_one_host(report).into_iter().chain(clocks::difference(report)));
     points.iter_mut().for_each(|point| promotion::complete(report, point));
     points.extend(report.operations().into_iter().map(|it| {
         let what = text!("operation {}: {}", "操作 {}：{}", it.name, it.waits.what).into();

@@ -11,6 +11,7 @@ use rocketmq_agent_domain::{
     explain::{
         Point, Weight, backlogs,
         causes::{Problem, causes},
+        clocks,
         planned::{Plans, masters_on_one_host},
     },
     health::{
@@ -89,7 +90,8 @@ pub(super) fn remarks(report: &ClusterReport, is_whole: bool) -> Vec<String> {
 
 /// Returns the lines that belong to no host.
 fn of_cluster(report: &ClusterReport) -> Vec<String> {
-    let mut lines = Vec::from_iter(masters_on_one_host(report).map(|it| format!("- {}", in_words(&it.cause))));
+    let notices = masters_on_one_host(report).into_iter().chain(clocks::difference(report));
+    let mut lines = Vec::from_iter(notices.map(|it| format!("- {}", in_words(&it.cause))));
     let consumers = backlogs::points(report);
     lines.extend(consumers.iter().take(CONSUMERS).map(|point| format!("- {}", in_words(&point.cause))));
     if let more @ 1.. = consumers.len().saturating_sub(CONSUMERS) {

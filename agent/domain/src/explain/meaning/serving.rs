@@ -16,6 +16,10 @@ meanings! {
         "The agent is shutting down and stops its instances." => "agent 收到结束的命令，正在停止它运行的实例。",
         "JVMs that the agent started as its own children end with it, unless on_exit says otherwise." => "如果 agent 是这些 JVM 的父进程，它们会随它结束，除非 on_exit 另有规定。",
         "Nothing. Start the agent again when the instances should run again." => "不用做什么；想让它们回来时再启动 agent。";
+    "clocks-differ":
+        "The clocks of two hosts are at least two minutes apart." => "两台主机的时钟相差至少两分钟。",
+        "Timer messages arrive at the wrong time, and consumers can skip messages after a promotion." => "定时消息会在错误的时间到达，提升之后消费者可能跳过消息。",
+        "Correct the wrong clock with NTP; see `docs/recover/clock.md`." => "请用 NTP 校正错误的时钟；见 `docs/recover/clock.md`。";
     "config-differs":
         "A broker runs with a value that differs from the rendered one." => "broker 运行所用的某个值与为它生成的不同。",
         "RocketMQ silently drops a value that it cannot read, and anybody who can reach its port can change values online." => "RocketMQ 会一声不响地丢掉读不懂的值，而且能连到它端口的任何人都可以在线修改。",

@@ -36,6 +36,11 @@ findings! {
         "`rocketmq-agent config overrule {host}` keeps this side‹; on {host}, `rocketmq-agent config overrule {own}` keeps that one›"
         => "{host} 持有相互冲突的文档：两边都在没有对方的情况下继续了",
         "`rocketmq-agent config overrule {host}` 保留这一边‹；在 {host} 上，`rocketmq-agent config overrule {own}` 保留那一边›";
+    CLOCKS_DIFFER: "clocks-differ",
+        "the clock of {ahead} is about {minutes} minutes ahead of that of {behind}",
+        "run `rocketmq-agent doctor clock`, and correct the wrong clock with NTP"
+        => "{ahead} 的时钟比 {behind} 的快约 {minutes} 分钟",
+        "运行 `rocketmq-agent doctor clock`，并用 NTP 校正错误的时钟";
     MASTERS_ON_ONE_HOST: "masters-on-one-host",
         "{host} has all masters, so no master takes sends if it fails",
         "run `rocketmq-agent cluster rebalance`"

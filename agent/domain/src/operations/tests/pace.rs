@@ -122,3 +122,15 @@ fn an_adoption_numbers_the_instance_that_restarts() {
         assert_eq!(steps(&scene), ["2 of 6: broker-a on vm2 restarts under the agent, about 70 s"]);
     }
 }
+
+#[test]
+fn clocks_that_are_minutes_apart_are_named_while_both_hosts_answer() {
+    let mut scene = Scene::at_rest(FILE, World::new(2));
+    let mut found = |seconds: u64, unknown_since| {
+        let at = scene.hosts[0].report.as_ref().unwrap().at + Duration::from_secs(seconds);
+        (scene.hosts[1].report.as_mut().unwrap().at, scene.hosts[1].unknown_since) = (at, unknown_since);
+        explain::clocks::difference(&scene.report()).map(|it| it.cause.what.to_string())
+    };
+    assert_eq!(found(3590, None).unwrap(), "the clock of vm2 is about 60 minutes ahead of that of vm1");
+    assert_eq!([found(60, None), found(3590, Some(Timestamp(0)))], [None, None]);
+}
