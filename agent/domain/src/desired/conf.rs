@@ -9,6 +9,7 @@ use crate::{
         acl::Acl,
         catalogue::{File, Kind, standing},
         properties::{self, FIRST_LINE},
+        store::{RECOVERED, RECOVERED_FILES},
     },
     topology::{EXPORTER_GRPC, Host, Jar, JvmSettings, Mode, Topology},
     vocabulary::{Role, Version},
@@ -130,11 +131,7 @@ pub const SKIPS_HANDSHAKE: &str = "skipPreOnline";
 /// for each request (5.5.0 `RouteInfoManager.pickupTopicRouteData`).
 pub const SUPPORTS_ACTING: &str = "supportActingMaster";
 
-/// After an unclean shutdown, a broker rebuilds its queues from this many bytes at the end of its commit log: ten files
-/// of the default length.
-const RECOVERED: u64 = 10 << 30;
 const FILE_SIZE: &str = "mappedFileSizeCommitLog";
-const RECOVERED_FILES: &str = "commitLogRecoverMaxNum";
 
 /// 5.5.0 goes back ten files, however short they are (`CommitLog.recoverAbnormally`). Queues reach the disk up to a
 /// minute late (`flushConsumeQueueThoroughInterval`). With short files, consumers would therefore never see some of the

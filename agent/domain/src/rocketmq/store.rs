@@ -6,6 +6,12 @@ use std::{collections::BTreeMap, time::Duration};
 /// The key with the hours for which a broker keeps a file of its log.
 pub const RETENTION: &str = "fileReservedTime";
 
+/// After an unclean shutdown, a broker rebuilds its queues from this many bytes at the end of its commit log: ten files
+/// of the default length.
+pub const RECOVERED: u64 = 10 << 30;
+/// The key with the number of those files (5.5.0).
+pub const RECOVERED_FILES: &str = "commitLogRecoverMaxNum";
+
 pub fn retention(config: &BTreeMap<String, String>) -> Option<Duration> {
     Some(config.get(RETENTION)?.parse::<u32>().ok()? * Duration::from_secs(3600))
 }

@@ -6,7 +6,8 @@ use crate::{
     language::Text,
     rocketmq::{
         POP_DIRECT_MEMORY,
-        store::RETENTION,
+        file_lengths::COMMIT_LOG,
+        store::{RECOVERED, RECOVERED_FILES, RETENTION},
         timers::{FIRST_TO_RETRY, delay_levels},
     },
     vocabulary::Version,
@@ -58,6 +59,7 @@ pub(super) fn judge(file: &ClusterFile, mode: Mode, version: Version, problems: 
                 }
             }
             judge_retention([layer, &broker.jvm, &file.broker.jvm], version, problems);
+            judge_recovery([layer, &broker.jvm, &file.broker.jvm], problems);
         }
     }
 }
@@ -80,11 +82,6 @@ fn ended(key: &str, value: &str, has_copies: bool) -> Option<Text> {
         ("timerWheelSnapshotFlush" | "timerRocksDBEnable", "true") => text!(
             "the agent cannot repair the index of timer messages, so a power loss can lose some",
             "agent 无法修复定时消息的索引，所以断电可能丢失一部分定时消息"
-        ),
-        // Ten is the default of 5.5.0.
-        ("commitLogRecoverMaxNum", files) if files.parse().is_ok_and(|files: u64| files < 10) => text!(
-            "after a power loss, consumers can miss the messages in older files of the log",
-            "断电之后，消费者可能漏掉较旧日志文件中的消息"
         ),
         _ if !has_copies => return None,
         ("enableLmq" | "useSeparateStorePathForRocksdbCQ", "true") => text!(
@@ -133,5 +130,20 @@ fn judge_retention(layers: [&JvmFile; 3], version: Version, problems: &mut Probl
             "把 {RETENTION} 设为至少 {longest}，或者在 messageDelayLevel 和 5.x 的 timerMaxDelaySec 中不允许更长的延迟"
         );
         problems.warn(own.at, ID, format!("{}.config.{key}", layers[0].path), what, fix);
+    }
+}
+
+/// `layers` is as in [`judge_retention`].
+fn judge_recovery(layers: [&JvmFile; 3], problems: &mut Problems<'_>) {
+    let Some(files) = layers[0].config.get(RECOVERED_FILES) else { return };
+    let length = layers.iter().find_map(|it| it.config.get(COMMIT_LOG.name)?.value.parse::<u64>().ok());
+    let needed = (RECOVERED / length.unwrap_or(COMMIT_LOG.default).max(1)).max(1);
+    if files.value.parse().is_ok_and(|files: u64| files < needed) {
+        let what = text!(
+            "after a power loss, consumers can miss the messages in older files of the log",
+            "断电之后，消费者可能漏掉较旧日志文件中的消息"
+        );
+        let fix = text!("remove it, or set it to {needed} or more", "去掉它，或把它设为至少 {needed}");
+        problems.warn(files.at, ID, format!("{}.config.{RECOVERED_FILES}", layers[0].path), what, fix);
     }
 }

@@ -62,6 +62,7 @@ fn a_retention_shorter_than_a_delay_ends_a_promise() {
         "config.timerRocksDBEnable = true",
         "config.timerWheelSnapshotFlush = \"True\"",
         "config.commitLogRecoverMaxNum = 3",
+        "config = { commitLogRecoverMaxNum = 20, mappedFileSizeCommitLog = 1048576 }",
         "direct_memory = \"384M\"",
     ] {
         assert!(warned(&with(line)).contains(&"ends-promise"), "{line}");
