@@ -61,7 +61,6 @@ impl Adopt {
             return Ok(ExitCode::SUCCESS);
         }
         preview::may_begin(&Aim::Adopt, cluster.document(), &agents(&cluster.hosts)).map_err(anyhow::Error::msg)?;
-        all_speak(&cluster.hosts, Protocol::GUIDES)?;
         let (text, surveys) = self.preview(&cluster).await?;
         ensure!(
             how.dry_run || self.starters_disabled || screen::unbarred(&surveys).next().is_none(),

@@ -194,7 +194,8 @@ pub fn all_speak(agents: &BTreeMap<HostName, Protocol>, protocol: Protocol) -> R
 /// Checks what every intent needs.
 pub fn may_begin(aim: &Aim, document: &Document, agents: &BTreeMap<HostName, Protocol>) -> Result<(), Text> {
     is_free(document)?;
-    all_speak(agents, Protocol::INTENTS)?;
+    // An earlier agent would leave the old starter able to start a second broker.
+    all_speak(agents, if *aim == Aim::Adopt { Protocol::GUIDES } else { Protocol::INTENTS })?;
     if document.trial().is_some() && !matches!(aim, Aim::Stop(_) | Aim::Start(_) | Aim::Resync(_)) {
         return Err(text!(
             "nothing was changed: the last change is not confirmed yet. Run `rocketmq-agent config confirm` or `config rollback` first",
