@@ -89,8 +89,11 @@ fn taken_over(desired: &Desired, instance: &Instance) -> Option<(PathBuf, String
         None if was_started(&instance.launch) => return None,
         None => files::read(&conf).ok()?.filter(|text| !text.starts_with(FIRST_LINE.as_bytes()))?,
     };
-    let in_use = properties::parse_saved(&files::read(&conf).ok()?.unwrap_or_default());
-    by_hand.extend(file_lengths::carried(&properties::parse_saved(&by_hand), &in_use).bytes());
+    let said = properties::parse_saved(&by_hand);
+    if file_lengths::ALL.iter().any(|key| said.contains_key(key.former_name)) {
+        let in_use = properties::parse_saved(&files::read(&conf).ok()?.unwrap_or_default());
+        by_hand.extend(file_lengths::carried(&said, &in_use).bytes());
+    }
     let rendered = &desired.files.iter().find(|file| file.path == conf)?.text;
     let text = adoption::merged(&by_hand, rendered, instance.version);
     (text != *rendered).then_some((conf, text))
