@@ -86,6 +86,8 @@ pub fn a_switchover_beside_the_last_release(lab: &mut Lab) {
 }
 
 pub fn watching_beside_stopped_agents(lab: &mut Lab) {
+    // A cluster in use has files in its logs, topics and consumer groups.
+    ok(&lab.vms[0], "test smoke");
     let young = idle(lab, true);
     age(lab);
     let (aged, unit) = (idle(lab, true), ["rocketmq-agent".to_owned()]);
