@@ -52,7 +52,7 @@ pub fn an_agent_that_watches_only_reads(lab: &mut Lab) {
     ["/readyz", "/metrics", "/"].iter().for_each(|path| assert_eq!(lab.get("vm2", path).unwrap().0, 200, "{path}"));
     let preview = lab.vms[0].exec(&["rocketmq-agent", "adopt", "--dry-run"]);
     let (status, preview) = (preview.status.code(), crate::vm::text(&preview));
-    let named = ["conf/master.conf", "mq-master.service", "256M", "/usr/local/jdk8", "flushDiskType"];
+    let named = ["conf/master.conf", "mq-master.service", "256 MiB", "/usr/local/jdk8", "flushDiskType"];
     assert!(status == Some(3) && named.iter().all(|it| preview.contains(it)), "{preview}");
     requests.into_iter().for_each(|it| assert_eq!(it.writes(), [].into()));
     assert_eq!(Vec::from_iter(lab.vms.iter().map(state)), before);
