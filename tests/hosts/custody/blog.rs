@@ -116,7 +116,8 @@ fn age(lab: &Lab) {
 /// Types the tutorial's first commands.
 pub fn watch(lab: &Lab) -> Page {
     let mut page = Page::read("docs/start/adopt.md");
-    let printed = ok(&lab.vms[0], &page.next("watch").replace("4.9.4", lab.version));
+    let noun = if lab.release.is_some() { " " } else { " adoption " };
+    let printed = ok(&lab.vms[0], &page.next("watch").replace("4.9.4", lab.version).replace(" adoption ", noun));
     printed.lines().filter(|it| !it.contains("--token")).for_each(|line| println!("  {line}"));
     Page::join(&page.next("join"), &printed, &lab.vms[1]);
     lab.until_ready();

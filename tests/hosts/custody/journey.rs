@@ -5,6 +5,7 @@ use super::{
     requests::Requests,
 };
 use crate::{
+    aged::queues::upgrade,
     commit_logs::GROUPS,
     conversion::convert,
     joining::has_little_memory,
@@ -95,6 +96,23 @@ pub fn the_adoption_and_the_way_back_fail_no_send(lab: &mut Lab) {
     });
     assert_eq!(Vec::from_iter(lab.vms.iter().map(|vm| belongings(vm).replace(KEPT_AS, ""))), before);
     assert!(!lab.vms[1].path("root/stop-script-ran").exists());
+}
+
+pub fn an_adoption_by_the_last_release_is_taken_over_and_given_back(lab: &mut Lab) {
+    blog::start(lab);
+    let before = Vec::from_iter(lab.vms.iter().map(belongings));
+    blog::watch(lab);
+    assert!(follow(lab, "rocketmq-agent adopt").0);
+    under_load(lab, "inherited", |lab| {
+        let pids = lab.pids();
+        upgrade(lab);
+        assert_eq!(lab.pids(), pids);
+        assert!(follow(lab, &command("give-back")).0);
+    });
+    assert_eq!(Vec::from_iter(lab.vms.iter().map(belongings)), before);
+    assert_eq!(Vec::from_iter(lab.vms.iter().map(owners)), ["0"; 2]);
+    ROLES.iter().for_each(|(_, unit)| assert_eq!(lab.vms[1].property(unit, "UnitFileState"), "enabled"));
+    has_backlog(lab, "Returned");
 }
 
 pub fn a_host_boots_with_its_store_in_the_home_of_root(lab: &mut Lab) {

@@ -36,6 +36,11 @@ pub fn suites() -> Vec<Suite<Lab>> {
                 failures::the_next_adoption_outlives_its_terminal_and_its_agents,
             ],
         },
+        Suite {
+            name: "adopted-by-eee5e6c2",
+            lab: || Lab::new("bookworm", "4.9.4", "2m-2s-sync", &["vm1", "vm2"]).of_release("eee5e6c2"),
+            claims: claims![Lab: journey::an_adoption_by_the_last_release_is_taken_over_and_given_back],
+        },
         suite!(
             "hands-off",
             Lab::of_the_readme("5.5.0", "2m-2s-sync"),

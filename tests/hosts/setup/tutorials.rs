@@ -117,7 +117,7 @@ fn watch(vm: &Vm, command: &str) -> String {
 
 /// Boots the hosts, and follows the first steps of the tutorial for two VMs. Returns the rest of it.
 pub fn install(lab: &mut Lab) -> Page {
-    let (mut page, package) = (Page::read("docs/start/two-vms.md"), package());
+    let (mut page, package) = (Page::read("docs/start/two-vms.md"), lab.release.clone().unwrap_or_else(package));
     page.make();
     let install = page.next("apt install");
     for vm in &mut lab.vms {

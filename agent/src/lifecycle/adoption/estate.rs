@@ -17,6 +17,7 @@ use rocketmq_agent_domain::{
     operations::adoption::{BarKind, Predecessor},
     rocketmq::properties,
 };
+use rustix::fs::OFlags;
 use std::{
     collections::BTreeSet,
     fs,
@@ -119,6 +120,11 @@ pub(super) fn conf(process: &Predecessor) -> Option<Vec<u8>> {
         Some(bar) => bars::read(&bar.path).ok(),
         None => read(process, &process.conf()?).ok()?,
     }
+}
+
+pub(super) fn may_write(process: &Predecessor, path: &Path) -> bool {
+    let open = || paths::open_with(path, OFlags::WRONLY | OFlags::NONBLOCK, 0);
+    unprivileged::run(Some(account(process)), open).flatten().is_ok()
 }
 
 /// Writes its configuration file. The agent's unit cannot in most of /etc; the file then stays as RocketMQ last wrote it.

@@ -30,7 +30,7 @@ use rocketmq_agent_domain::{
     observed::process::ProcessState,
     operations::{
         adoption::{
-            BarKind, Starter, as_foreign,
+            Bar, BarKind, Starter, as_foreign,
             transfer::{Action, Facts, Stage, step},
         },
         finding::{AWAITS_OPERATOR, HANDOVER_FAILED},
@@ -204,7 +204,12 @@ impl Adoptions {
                 record.process.bars = it.process.bars.clone();
             }
             // The same path may lead to another file by now, and root must not write the copy there.
-            if record.process.bar(BarKind::Conf).is_none_or(|now| it.process.bar(BarKind::Conf) == Some(now)) {
+            // A record without a bar, as all of format 4 are, names no file. Its copy goes only where the account can write.
+            let is_its_file = |now: &Bar| match it.process.bar(BarKind::Conf) {
+                Some(before) => before == now,
+                None => estate::may_write(&record.process, &now.path),
+            };
+            if record.process.bar(BarKind::Conf).is_none_or(is_its_file) {
                 record.conf = it.conf;
             }
             if it.course == self.course && record.process.can_come_back() && !it.process.can_come_back() {
