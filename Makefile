@@ -45,7 +45,7 @@ QUICK := $(filter-out catalogue cluster hosts sources,$(sort \
 WAIT := http refusals sync
 
 .PHONY: help page docs setup build release distribution client catalogue lint quick as-root fuzz sim mutants sources monitoring cluster $(CLAIMS) \
-	$(BUILDS) $(HALVES) hosts hosts-tools released java8 old-hosts more soak campaign guarantees test test-all demo clean-demo bench packaging-tools package-parts deb rpm tar dist arm64 packages-check
+	$(BUILDS) $(HALVES) hosts hosts-tools released java8 old-hosts more consoles soak campaign guarantees test test-all demo clean-demo bench packaging-tools package-parts deb rpm tar dist arm64 packages-check
 
 help: ## This list
 	@awk -F ':.*## ' '/^[a-z-]+:.*## / { printf "  %-15s %s\n", $$1, $$2 }' $(firstword $(MAKEFILE_LIST))
@@ -199,6 +199,10 @@ target/hosts/roots/%.made:
 
 more: setup ## What takes too long for `make test`; MINUTES=45 takes the most urgent suites, PARTS="starts aged" these
 	tests/more/run.py $(PARTS) $(MINUTES:%=--minutes=%) $(SINCE:%=--since=%) $(LABS:%=--labs=%) $(if $(RESUME),--resume)
+
+consoles: hosts-tools ## The real dashboard in Chromium, and the real exporter: DASHBOARD=JAR EXPORTER=JAR
+	@tests/setup.sh browser
+	tests/hosts/run.sh consoles
 
 soak: hosts-tools ## Losses of power at random moments under load, SOAK=50 of them; the same ones again: SEED=n
 	SOAK=$(or $(SOAK),50) tests/hosts/run.sh --soak $(if $(RESUME),--resume)

@@ -7,7 +7,7 @@
 # that check alerts and dashboards (target/tools/etcd and prometheus; unpacked, not installed), `setup.sh web` a Chromium,
 # axe-core and schemathesis for the status page and the description of the API (the latter two in target/tools/web),
 # `setup.sh golang` a Go for the official Go client, and `setup.sh ssh` the sshd that Git repositories are fetched from.
-# `python_lint`, `eslint` and `checkstyle` are for tests/lint/run.sh.
+# `browser` lets a script use the dashboard's pages. `python_lint`, `eslint` and `checkstyle` are for tests/lint/run.sh.
 set -euo pipefail
 export DEBIAN_FRONTEND=noninteractive
 root=$(cd "$(dirname "$0")/.." && pwd)
@@ -222,6 +222,16 @@ web() {
     "$into/bin/pip" install --quiet schemathesis==4.32.5
 }
 
+browser() {
+    local into=$root/target/tools/browser
+    have chromium || install chromium
+    [[ -x $into/bin/playwright ]] && return
+    python3 -c 'import ensurepip' 2>/dev/null || install python3-venv
+    say 'installing playwright into target/tools/browser'
+    python3 -m venv --clear "$into"
+    "$into/bin/pip" install --quiet playwright==1.55.0
+}
+
 golang() { have go || install golang-go; }
 
 python_lint() {
@@ -250,7 +260,7 @@ system_packages
 rust
 for more in "$@"; do
     case $more in
-    static | arm64 | java8 | repositories | deb | packaging | hosts | etcd | prometheus | book | web | golang | ssh | python_lint | eslint | checkstyle) "$more" ;;
+    static | arm64 | java8 | repositories | deb | packaging | hosts | etcd | prometheus | book | web | browser | golang | ssh | python_lint | eslint | checkstyle) "$more" ;;
     *) say "no such part: $more"; exit 2 ;;
     esac
 done

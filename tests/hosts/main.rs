@@ -144,6 +144,7 @@ fn more() -> Vec<Suite<Lab>> {
         tutorials::suites,
         clones::suites,
         task_pages::suites,
+        neighbours::suites,
         scrub::suites,
         unseen::suites,
         two_faults::of_power,
@@ -200,6 +201,7 @@ fn main() -> ExitCode {
         "hosts",
         match () {
             () if asked(&measured) => bench(),
+            () if asked(&["consoles"]) => neighbours::consoles(),
             () if asked(&["--soak"]) => two_faults::soak(),
             () if asked(&["--more"]) => more(),
             () => suites(),

@@ -9,6 +9,7 @@ pub mod doctor;
 pub mod given_up;
 pub mod joining;
 pub mod names;
+pub mod neighbours;
 pub mod old;
 pub mod services;
 pub mod several;

@@ -49,7 +49,7 @@ pub fn suites() -> Vec<Suite<Lab>> {
     ]
 }
 
-fn merge(vm: &Vm, lines: &str) {
+pub fn merge(vm: &Vm, lines: &str) {
     let mut file: toml::Table = vm.read(FILE).parse().unwrap();
     file.extend(lines.parse::<toml::Table>().unwrap());
     vm.write(FILE, &file.to_string());
@@ -62,8 +62,8 @@ fn mqadmin(lab: &Lab, blocks: usize, call: &str) -> String {
     vm::text(&lab.vms[0].exec(&["env", "HOME=/root", "sh", "-c", &format!("{script}mqadmin {call} -n 10.77.0.1:9876")]))
 }
 
-/// Compiles and runs the code of docs/start/connect.md. Its consumer must also get these earlier messages.
-fn application(lab: &Lab, options: &[String], earlier: &[&str]) {
+/// Compiles a class of tests/java/spring with the code of docs/start/connect.md. Returns a `java` that finds both.
+pub fn compile(lab: &Lab, class: &str) -> Command {
     let (page, folder) = (Page::read("docs/start/connect.md"), lab.dir.join("application"));
     let write = |name, text: &str| {
         fs::write(folder.join(name), text.replace("10.77.0.1:9876;10.77.0.2:9876", &lab.namesrv_list())).unwrap()
@@ -80,21 +80,29 @@ fn application(lab: &Lab, options: &[String], earlier: &[&str]) {
          {bean} static DefaultMQProducer producer() throws Exception {{ {producer} return producer; }} }}"
         ),
     );
-    let run = |program, arguments: &[&str]| {
-        let path = format!(".:{}/*", made("spring-client").display());
-        let output = Command::new(program).current_dir(&folder).args(["-cp", &path]).args(arguments).output().unwrap();
-        assert!(output.status.success(), "{}", vm::text(&output));
+    let command = |program| {
+        let mut command = Command::new(program);
+        command.current_dir(&folder).args(["-cp", &format!(".:{}/*", made("spring-client").display())]);
+        command
     };
-    run("javac", &["-d", ".", "Snippets.java", root().join("tests/java/spring/OrdersApp.java").to_str().unwrap()]);
-    let options = Vec::from_iter(options.iter().map(String::as_str));
-    run(
-        "java",
-        &[&options[..], &["-Xmx192m", "-XX:TieredStopAtLevel=1", "-Duser.home=.", "orders.OrdersApp"], earlier]
-            .concat(),
-    );
+    let source = root().join(format!("tests/java/spring/{class}.java"));
+    succeeds(command("javac").args(["-d", ".", "Snippets.java"]).arg(source));
+    let mut java = command("java");
+    java.args(["-Xmx192m", "-XX:TieredStopAtLevel=1", "-Duser.home=."]);
+    java
 }
 
-fn until_applied(lab: &Lab) {
+fn succeeds(command: &mut Command) {
+    let output = command.output().unwrap();
+    assert!(output.status.success(), "{}", vm::text(&output));
+}
+
+/// Runs the page's application. Its consumer must also get these earlier messages.
+fn application(lab: &Lab, options: &[String], earlier: &[&str]) {
+    succeeds(compile(lab, "OrdersApp").args(options).arg("orders.OrdersApp").args(earlier));
+}
+
+pub fn until_applied(lab: &Lab) {
     for vm in &lab.vms {
         until(LONG, "the broker has the topic", || {
             let topics = fs::read_to_string(vm.path("var/lib/rocketmq/broker-a/store/config/topics.json"));
