@@ -2,8 +2,8 @@
 //! messages. `ha_status.rs` asks about replication. No request here changes a role.
 
 use super::{
-    Client, LogEnds, OnlineConfig, RemotingError, Request, RequestCode, ResponseCode, RuntimeInfo, SubscriptionGroup,
-    TopicConfig,
+    Client, LogEnds, OnlineConfig, OnlineKey, RemotingError, Request, RequestCode, ResponseCode, RuntimeInfo,
+    SubscriptionGroup, TopicConfig,
     endpoint::Endpoint,
     properties,
     runtime_info::{EndsTable, RuntimeTable},
@@ -12,7 +12,7 @@ use super::{
 };
 use bytes::Bytes;
 use rocketmq_agent_domain::rocketmq::topics::DrillTopic;
-use rocketmq_agent_domain::{admission::offsets::Offsets, vocabulary::Line};
+use rocketmq_agent_domain::{admission::offsets::Offsets, health::permission, vocabulary::Line};
 use serde::{
     Deserialize,
     de::{DeserializeOwned, IgnoredAny},
@@ -79,6 +79,14 @@ impl Broker {
         let request = Request::new(RequestCode::GetBrokerConfig);
         let answer = self.endpoint.call(request).await?;
         Ok(properties::parse(&answer.body))
+    }
+
+    /// Returns whether its `brokerPermission` refuses all pulls.
+    ///
+    /// # Errors
+    /// See [`Client::call`].
+    pub async fn refuses_reads(&self) -> Result<bool, RemotingError> {
+        Ok(self.config().await?.get(OnlineKey::BrokerPermission.name()).is_some_and(|it| !permission::reads(it)))
     }
 
     /// Changes configuration while the broker runs (code 25). It then reads the configuration back, because the broker

@@ -105,9 +105,10 @@ impl<'e> Election<'e> {
             else {
                 continue;
             };
-            match succession::missing(&broker(self.master), &broker(candidate.address), self.cluster, self.group)
-                .await?
-            {
+            let heir = broker(candidate.address);
+            match succession::missing(&broker(self.master), &heir, self.cluster, self.group).await? {
+                // A former master hides its messages for a moment, so it only seems to lack them.
+                Some(_) if heir.refuses_reads().await? => {}
                 Some(found) => {
                     lacks =
                         Some(HEIR_UNFIT.with(&[("host", &candidate.host), ("found", &found), ("group", &self.group)]))

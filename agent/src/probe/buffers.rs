@@ -6,7 +6,7 @@ use super::{
     clients::{ClientWatch, Post},
 };
 use crate::{
-    rocketmq::{acl, backlog::REVIVE, remoting::Broker},
+    rocketmq::{acl, backlog::has_served_pop, remoting::Broker},
     supervise::process,
     tasks::table::{self, Job},
 };
@@ -36,7 +36,7 @@ impl ClientWatch for BufferWatch {
             let Some(limit) = limit(pid).filter(|it| is_unknown && *it < POP_DIRECT_MEMORY) else { continue };
             acl::renew(client, desired);
             let master = Broker::new(client, instance.address.to_string(), TIMEOUT);
-            if master.max_offset(&format!("{REVIVE}{}", desired.cluster), 0).await.is_ok_and(|end| end > 0) {
+            if has_served_pop(&master, &desired.cluster).await.unwrap_or(false) {
                 found.insert(pid, limit);
             }
         }

@@ -17,10 +17,25 @@ const HALF: &str = "RMQ_SYS_TRANS_HALF_TOPIC";
 pub(super) const RETRY: &str = "%RETRY%";
 /// The start of the topic in which POP's checkpoints and acknowledgements arrive when they are due (`PopAckConstants`, 5.5.0).
 pub const REVIVE: &str = "rmq_sys_REVIVE_LOG_";
+/// The default of `reviveQueueNum`. Checkpoints take these queues in turn.
+const REVIVE_QUEUES: u32 = 8;
 
 /// Returns whether [`of`] counts a topic that also has consumer offsets.
 pub fn counts(topic: &str) -> bool {
     topic == HALF || topic.starts_with(RETRY) || topic.starts_with(REVIVE)
+}
+
+/// Returns whether a checkpoint of a POP consumer has ever been due on a broker.
+///
+/// # Errors
+/// The broker does not answer.
+pub async fn has_served_pop(broker: &Broker, cluster: &str) -> Result<bool, RemotingError> {
+    for queue in 0..REVIVE_QUEUES {
+        if broker.max_offset(&format!("{REVIVE}{cluster}"), queue).await? > 0 {
+            return Ok(true);
+        }
+    }
+    Ok(false)
 }
 
 /// Returns the delayed, timer, POP, half and retry messages of a master, by topic. Topics without any are left out.

@@ -12,12 +12,16 @@ use crate::{
     real::{LONG, poll, until},
     truth::application::Application,
 };
-use rocketmq_agent::rocketmq::remoting::{Broker, Perm, TopicConfig};
+use rocketmq_agent::rocketmq::remoting::{Broker, Perm, ResponseCode, TOOLS_CONSUMER_GROUP, TopicConfig};
 use rocketmq_agent_domain::health::fence::Fence;
 use std::time::{Duration, Instant};
 
 /// A drain takes 35 s or more. A slave copies its master's tables once a minute.
 const LAST_SECONDS: Duration = Duration::from_secs(30);
+
+fn offset(lab: &Lab, broker: &Broker, topic: &str, group: &str) -> Option<i64> {
+    lab.wait(broker.consumer_offsets()).unwrap().get(&format!("{topic}@{group}")).map(|it| it[&0])
+}
 
 /// Topics and consumer groups that are changed together. Their names end with one suffix.
 pub struct Changes(pub String);
@@ -43,8 +47,7 @@ impl Changes {
     }
 
     fn offset(&self, lab: &Lab, broker: &Broker, group: &str) -> Option<i64> {
-        let entry = format!("{}@{}", self.name("Read"), self.name(group));
-        lab.wait(broker.consumer_offsets()).unwrap().get(&entry).map(|it| it[&0])
+        offset(lab, broker, &self.name("Read"), &self.name(group))
     }
 
     /// Sends the requests of `mqadmin`, whose JVM would take longer than the last seconds.
@@ -103,7 +106,8 @@ pub fn a_switchover_shows_its_steps_and_keeps_the_last_changes(lab: &mut Lab) {
 pub fn an_election_repeats_no_acknowledged_pop_message(lab: &mut Lab) {
     let (sent, changes) = (fill(lab, "Popped", "popped", 20), Changes("Elected".to_owned()));
     lab.receive_all("Popped", "Puller", &sent);
-    let words = format!("{} Popped Retriers", master(lab, GROUP).address());
+    let former = master(lab, GROUP);
+    let words = format!("{} Popped Retriers", former.address());
     let first = Application::of_class(lab, "Pop", &format!("{words} 20 unacknowledged"));
     until(LONG, "the first consumer has all messages", || first.lines("missing=") == ["0"]);
     let second = Application::of_class(lab, "Pop", &format!("{words} follow"));
@@ -115,14 +119,16 @@ pub fn an_election_repeats_no_acknowledged_pop_message(lab: &mut Lab) {
     switch_over(lab, &changes);
     // A consumer needs up to 30 s for the new route, and 20 s for its next assignment.
     let later = fill(lab, "Popped", "later", 1);
-    // Until then the former master hands the new message out too, and cannot store its acknowledgement.
-    let offset = || lab.wait(master(lab, GROUP).consumer_offsets()).unwrap().get("Popped@Retriers").map(|it| it[&0]);
+    let refusal = lab.wait(former.pull(TOOLS_CONSUMER_GROUP, "Popped", 0, 0, 1)).err();
+    assert_eq!(
+        refusal.and_then(|it| it.response_code()),
+        Some(ResponseCode::NO_PERMISSION),
+        "it would deliver that too"
+    );
     until(LONG, "the consumer reads from the new master", || {
-        second.lines("body ").contains(&later[0]) && offset() == Some(21)
+        second.lines("body ").contains(&later[0]) && offset(lab, &master(lab, GROUP), "Popped", "Retriers") == Some(21)
     });
-    let earlier = || second.lines("body ").iter().filter(|it| sent.contains(it)).count();
-    never(Duration::from_secs(30), "a message that was acknowledged before the election comes again", || {
-        earlier() > 20
-    });
+    never(Duration::from_secs(30), "an acknowledged message comes again", || second.lines("body ").len() > 21);
+    until(LONG, "the former master serves reads again", || !lab.wait(former.refuses_reads()).unwrap());
     changes.have_stayed(lab);
 }

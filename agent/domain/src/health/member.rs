@@ -220,8 +220,8 @@ pub(crate) mod tests {
         format!("10.0.0.{host}:10911")
     }
 
-    /// Judges vm1's member of a group whose master is on host `master`. All members have 1,000 bytes and are in sync.
-    fn judged(mode: &str, master: u8, change: impl FnOnce(&mut BrokerFacts)) -> InstanceReport {
+    /// Returns the facts of vm1's member of a group whose master is on host `master`. All have 1,000 bytes and are in sync.
+    pub fn healthy(mode: &str, master: u8) -> BrokerFacts {
         let instance = instance(mode);
         let expected = instance.broker.as_ref().unwrap();
         let seen = (1..=3).map(|host| (if host == master { 0 } else { u64::from(host) + 1 }, address(host)));
@@ -235,7 +235,7 @@ pub(crate) mod tests {
             master: Some(address(master)),
             ..SyncState::default()
         };
-        let mut facts = BrokerFacts {
+        BrokerFacts {
             unauthorized: None,
             missing_topics: Default::default(),
             unreached: Vec::new(),
@@ -253,7 +253,11 @@ pub(crate) mod tests {
                 sync: (mode == "controller").then_some(Fact::Known(sync)),
                 epochs: None,
             }),
-        };
+        }
+    }
+
+    fn judged(mode: &str, master: u8, change: impl FnOnce(&mut BrokerFacts)) -> InstanceReport {
+        let (instance, mut facts) = (instance(mode), healthy(mode, master));
         change(&mut facts);
         let running = ProcessState::Running { pid: 7, started_at: Timestamp(1), fingerprint: String::new() };
         judge_instance(&instance, &Fact::Known(running), Some(&ServiceFacts::Broker(Box::new(facts))))

@@ -67,7 +67,7 @@ impl Gate {
         let wanted = self.wanted.insert(fence::reasons(facts.instance, of_host, process));
         self.drained_at = wanted.contains(&Fence::HostDrain).then(|| self.drained_at.unwrap_or(facts.now));
 
-        let has = permission_in(facts.config);
+        let has = permission::with_reads(facts.note, facts.pid, permission_in(facts.config));
         let unfenced = permission::wanted(false, facts.note, facts.pid, has);
         let is_lifting = wanted.is_empty() && unfenced != has;
         let still_refuses = refuses && !fence::refuses(wanted);
@@ -85,13 +85,15 @@ impl Gate {
         self.was_disk_full
     }
 
-    pub fn plan(&self, facts: &Facts<'_>, config: &Config) -> Vec<Action> {
+    pub fn plan(&self, facts: &Facts<'_>, config: &Config, refuses_reads: bool) -> Vec<Action> {
         let Some(fences) = &self.wanted else { return Vec::new() };
         let is_fenced = !fences.is_empty() && facts.instance.launch.role != Role::Slave;
         let waits = fences.len() == 1 && self.drained_at.is_some_and(|since| facts.now < since + BALANCERS_FIRST);
         let has = permission_in(config);
-        let next = (is_fenced && !waits).then(|| FenceNote::of(facts.note, facts.pid, has));
-        let wanted = permission::wanted(is_fenced, next.as_ref().or(facts.note), facts.pid, has);
+        let readable = permission::with_reads(facts.note, facts.pid, has);
+        let next = (is_fenced && !waits || refuses_reads).then(|| FenceNote::of(facts.note, facts.pid, readable));
+        let wanted = permission::wanted(is_fenced, next.as_ref().or(facts.note), facts.pid, readable);
+        let wanted = if refuses_reads { permission::without_reads(wanted) } else { wanted };
         let permission = (wanted != has && !waits).then(|| wanted.to_owned());
         // A value that somebody else has set stays.
         let refusal = match (config.get(send_fence::KEY.name()).map(String::as_str), fence::refuses(fences)) {
@@ -100,7 +102,8 @@ impl Gate {
             _ => None,
         };
         // The note stays until the probe has seen the permission too. Its older answer would look like a person's work.
-        let is_over = !is_fenced && facts.note.is_some() && wanted == has && permission_in(facts.config) == has;
+        let is_needed = is_fenced || refuses_reads;
+        let is_over = !is_needed && facts.note.is_some() && wanted == has && permission_in(facts.config) == has;
         let actions = [
             (facts.fences.is_promoted && !fences.contains(&Fence::Promoted)).then_some(Action::EndPromotion),
             next.filter(|next| facts.note != Some(next)).map(Action::NoteFence),

@@ -3,6 +3,7 @@
 //!
 //! An agent that restarts forgets its memory, which only makes it wait longer. [`Action::NoteKeys`] is on disk.
 
+mod former_master;
 mod gate;
 pub mod quorum;
 mod registration;
@@ -57,9 +58,17 @@ pub struct Facts<'f> {
     pub is_unheard: bool,
     /// How many members still acknowledge, if a slave has stopped to ([`crate::health::acks`]).
     pub acknowledging: Option<u32>,
+    /// It has served POP consumers. The agent asks only if [`Memory::may_have_old_routes`].
+    pub has_pop: bool,
 }
 
 impl Facts<'_> {
+    /// Returns whether the controllers name it as the master; `None` if they name nobody, or are silent.
+    fn is_elected(&self) -> Option<bool> {
+        let master = self.broker.members.as_ref()?.sync.as_ref()?.known()?.master.as_ref()?;
+        Some(*master == self.expected.client_address.to_string())
+    }
+
     /// A broker of another release waits for its restart. It may only seem to accept this release's keys.
     fn is_of_release(&self) -> bool {
         let release = self.instance.version.as_reported();
@@ -121,6 +130,7 @@ impl Action {
 #[derive(Debug, Clone, Default)]
 pub struct Memory {
     gate: gate::Gate,
+    former_master: former_master::FormerMaster,
     replication: replication::Replication,
     registration: registration::Attempts,
     /// The wanted keys when the broker last ran with all of them.
@@ -133,6 +143,13 @@ impl Memory {
         self.keys = self.keys.take().or_else(note);
     }
 
+    /// Returns whether another member was elected in its place, so recently that clients may not know.
+    pub fn may_have_old_routes(&self, facts: &Facts<'_>) -> bool {
+        let mut member = self.former_master;
+        member.observe(facts.now, facts.is_elected());
+        member.has_old_routes(facts.now)
+    }
+
     /// Takes in a round without an answer. `of_file` returns the fences that the process has started with.
     pub fn observe_silence(&mut self, of_file: impl FnOnce() -> Fences) {
         self.replication = replication::Replication::default();
@@ -143,6 +160,7 @@ impl Memory {
     pub fn observe(&mut self, facts: &Facts<'_>) -> Option<Fencing> {
         self.replication.observe(facts);
         self.registration.observe(facts);
+        self.former_master.observe(facts.now, facts.is_elected());
         self.gate.observe(facts)
     }
 
@@ -159,7 +177,8 @@ impl Memory {
 
 /// Returns what is due for a broker that runs with `config`. The fence comes first.
 pub fn plan(facts: &Facts<'_>, memory: &Memory, config: &Config) -> Vec<Action> {
-    let mut actions = memory.gate.plan(facts, config);
+    let refuses_reads = facts.has_pop && memory.former_master.has_old_routes(facts.now);
+    let mut actions = memory.gate.plan(facts, config, refuses_reads);
     actions.extend(memory.replication.plan(facts, config));
     actions.extend(keys(facts, memory.keys.as_ref(), config));
     actions.extend(timers::plan(facts, config));

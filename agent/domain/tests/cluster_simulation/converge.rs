@@ -200,6 +200,7 @@ impl World {
             is_in_minority: asks && sync_policy::may_be_cut_off(&host.name, voters, &hosts),
             is_unheard: false,
             acknowledging: acks.acknowledging,
+            has_pop: false,
         };
         if let Some(fencing) = gate.memory.observe(&facts) {
             gate.fencing = fencing;

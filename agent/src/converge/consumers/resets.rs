@@ -101,7 +101,12 @@ impl PendingResets {
         }
         let began = Instant::now();
         while let Some((topic, group, queue, offset)) = self.queues.last().filter(|_| began.elapsed() < STEP) {
-            pull(slave, group, topic, *queue, *offset).await?;
+            match pull(slave, group, topic, *queue, *offset).await {
+                // A former master refuses all pulls for a moment. Otherwise a person has closed this topic or group.
+                Err(error) if error.unauthorized().is_some() && slave.refuses_reads().await? => break,
+                Err(error) if error.unauthorized().is_none() => return Err(error),
+                _ => {}
+            }
             self.queues.pop();
         }
         Ok(())
@@ -138,9 +143,23 @@ async fn pull(broker: &Broker, group: &str, topic: &str, queue: u32, offset: i64
 mod tests {
     use super::*;
     use crate::rocketmq::remoting::{
-        Client, RemotingCommand,
+        Client, RemotingCommand, RequestCode,
         scripted_peer::{ScriptedPeer, answer_to},
     };
+
+    #[tokio::test]
+    async fn a_refused_pull_is_no_failure_and_is_repeated_if_the_slave_refuses_all() {
+        for (permission, left) in [(3, 1), (6, 0)] {
+            let peer = ScriptedPeer::answering(move |it| {
+                let code = if it.code == RequestCode::GetBrokerConfig as i32 { 0 } else { 16 };
+                Some(RemotingCommand { code, body: format!("brokerPermission={permission}").into(), ..answer_to(it) })
+            });
+            let (peer, time) = (peer.await, Duration::from_secs(30));
+            let mut pending = PendingResets { epoch: None, queues: vec![("T".into(), "g".into(), 0, 5)] };
+            let result = pending.release(&Broker::new(&Client::new(time), peer.address.clone(), time), None).await;
+            assert_eq!((result.is_ok(), pending.queues.len()), (true, left));
+        }
+    }
 
     #[tokio::test]
     async fn a_busy_broker_has_made_no_reset_and_a_deleted_group_needs_none() {

@@ -15,7 +15,10 @@ use super::{
 use crate::{
     converge::{Goal, Inputs, Jvm, ProcessTask, TIMEOUT},
     host::clock,
-    rocketmq::remoting::{Broker, OnlineKey},
+    rocketmq::{
+        backlog,
+        remoting::{Broker, OnlineKey},
+    },
     store::{alone, branches},
     tasks::Next,
 };
@@ -120,7 +123,7 @@ impl Fencer {
         };
         self.memory.recall_keys(|| keys::read(instance, jvm.pid));
         let note = fences::taken(launch);
-        let facts = Facts {
+        let mut facts = Facts {
             now: self.began.elapsed(),
             instance,
             expected,
@@ -134,7 +137,12 @@ impl Fencer {
             is_in_minority: asks && may_be_cut_off(&desired.host, &goal.config_hosts, &hosts),
             is_unheard,
             acknowledging: acks.acknowledging,
+            has_pop: false,
         };
+        if self.memory.may_have_old_routes(&facts) {
+            facts.has_pop =
+                backlog::has_served_pop(&jvm.broker(instance, TIMEOUT), &desired.cluster).await.unwrap_or(true);
+        }
         if let Some(fencing) = self.memory.observe(&facts) {
             // The report names a fence before the broker shows it.
             let fenced =

@@ -37,7 +37,7 @@ pub enum OnlineKey {
     AutoCreateTopicEnable,
     /// Whether the broker creates unknown consumer groups.
     AutoCreateSubscriptionGroup,
-    /// 2, 4 or 6: masks the permission of every topic in the route, at once and at every NameServer. 4 drains a broker
+    /// Masks the permission of every topic in the route, at once and at every NameServer. 4 drains a broker
     /// of its writers.
     BrokerPermission,
     /// Whether a slave may be read from.
@@ -170,9 +170,7 @@ impl OnlineKey {
             }
             Self::DiskMaxUsedSpaceRatio => (number(10, 95), "10 to 95"),
             Self::AutoCreateTopicEnable => (flag().filter(|flag| flag == "false"), "false; true needs a restart"),
-            Self::BrokerPermission => {
-                (matches!(value, "2" | "4" | "6").then(|| value.to_owned()), "2 (write), 4 (read) or 6 (both)")
-            }
+            Self::BrokerPermission => (number(1, 7), "2 (write), 4 (read) or 6 (both), or 1 more (inherit)"),
             Self::StartAcceptSendRequestTimeStamp => {
                 (["0", FENCED].contains(&value).then(|| value.to_owned()), "0, or what the agent holds sends back with")
             }
