@@ -197,7 +197,7 @@ impl Daemon {
 
         copies::spawn(followers.desired.subscribe(), account);
         elected::spawn(followers.desired.subscribe(), account);
-        master_tables::spawn(followers.desired.subscribe());
+        master_tables::spawn(followers.desired.subscribe(), report.subscribe());
         let changed = probe::Changed::default();
         let (services, rounds, has_master) =
             probe::spawn(followers.desired.subscribe(), pids.subscribe(), changed.clone());

@@ -35,7 +35,7 @@ use rocketmq_agent_domain::{
         facts::{BrokerFacts, HaConnection, Runtime, ServiceFacts},
         forecast::{DiskTrend, is_relieved},
         lag::LagClock,
-        statistics::{is_unfenced, may_be_kept},
+        statistics::{KEPT, is_unfenced, may_be_kept},
     },
     rocketmq::{
         flush,
@@ -52,7 +52,7 @@ use std::{
 };
 
 /// The configuration is read back at least this often, because anybody can change it online.
-const CONFIG_EVERY: Duration = Duration::from_secs(30);
+const CONFIG_EVERY: Duration = KEPT;
 
 /// Keys that the agent reads although the cluster file need not set them.
 const WATCHED: [&str; 12] = [
@@ -302,7 +302,7 @@ impl Prober {
         let connections = ha.get(&instance.launch.instance).map_or(&[][..], Vec::as_slice);
         let kept = self.statistics.get(&instance.launch.instance).filter(|it| it.fit(instance, pid));
         let offsets = async |kept: Option<&Statistics>| {
-            let partners = Partners { client: &self.client, starts: &self.starts, is_calm: kept.is_some() };
+            let partners = Partners { client: &self.client, starts: &self.starts, calm: kept };
             let (own, answers) = pairs::ask(partners, (&broker, kept), expected).await;
             (own, answers, members::ask(partners, &broker, expected, controllers).await)
         };

@@ -14,7 +14,7 @@ use rocketmq_agent_domain::{
     desired::Instance,
     health::{
         facts::Runtime,
-        statistics::{KEPT, START_KEPT},
+        statistics::{KEPT, start_kept},
     },
     vocabulary::Fact,
 };
@@ -94,8 +94,8 @@ pub(super) struct LogStarts(Mutex<BTreeMap<SocketAddr, (Instant, LogEnds)>>);
 pub(super) struct Partners<'p> {
     pub client: &'p Client,
     pub starts: &'p LogStarts,
-    /// The group was in sync in the last round.
-    pub is_calm: bool,
+    /// This member's statistics, if the group was in sync in the last round.
+    pub calm: Option<&'p Statistics>,
 }
 
 impl Partners<'_> {
@@ -105,7 +105,10 @@ impl Partners<'_> {
 
     pub async fn log_ends(self, address: SocketAddr) -> Result<LogEnds, RemotingError> {
         let broker = Broker::new(self.client, address.to_string(), TIMEOUT);
-        let known = self.starts().remove(&address).filter(|(at, _)| self.is_calm && at.elapsed() < START_KEPT);
+        let known = self.starts().remove(&address).filter(|(at, ends)| {
+            let start = ends.min_offset.and_then(|it| it.try_into().ok());
+            self.calm.is_some_and(|own| at.elapsed() < start_kept(own.runtime.min_offset, start))
+        });
         let cheap = match known {
             Some((at, ends)) => match broker.log_end_of_5().await {
                 Err(error) if !error.is_answer() => return Err(error),

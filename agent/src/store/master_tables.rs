@@ -21,21 +21,24 @@ use crate::{
 use rocketmq_agent_domain::{
     admission::offsets::{Offsets, promoted},
     desired::{Desired, Instance, launch::Launch},
+    health::report::HostReport,
     rocketmq::tables::{Difference, differences},
-    vocabulary::Role,
+    vocabulary::{InstanceName, Role},
 };
 use serde_json::Value;
 use std::{
-    collections::BTreeSet,
+    collections::{BTreeMap, BTreeSet},
     io::{self, Read},
     path::Path,
     sync::Arc,
-    time::Duration,
+    time::{Duration, Instant},
 };
 use tokio::sync::watch;
 
 /// Pause between two copies.
 const EVERY: Duration = Duration::from_secs(10);
+/// The same for all but the offsets, once a log has stood still for so long. No message depends on a newer topic then.
+const AT_REST: Duration = Duration::from_secs(50);
 const TIMEOUT: Duration = Duration::from_secs(5);
 /// The mode that files get from the JVM's own umask.
 const MODE: u32 = 0o640;
@@ -62,13 +65,32 @@ pub(super) const TABLES: [Table; 4] = [
 ];
 
 /// Starts to keep these copies for all slaves on this host, for as long as the agent runs.
-pub fn spawn(desired: watch::Receiver<Arc<Desired>>) {
-    tasks::spawn(tasks::table::MASTER_TABLES, MasterTables { desired, client: Client::new(TIMEOUT) });
+pub fn spawn(desired: watch::Receiver<Arc<Desired>>, report: watch::Receiver<Option<Arc<HostReport>>>) {
+    let task = MasterTables { desired, report, client: Client::new(TIMEOUT), paces: BTreeMap::new() };
+    tasks::spawn(tasks::table::MASTER_TABLES, task);
+}
+
+/// When a slave's log last grew, and when all tables were last copied.
+#[derive(Default)]
+struct Pace {
+    end: Option<(u64, Instant)>,
+    copied_at: Option<Instant>,
+}
+
+impl Pace {
+    /// Returns whether all tables are due. `end` is that of the log of a ready slave.
+    fn is_due(&mut self, end: Option<u64>, now: Instant) -> bool {
+        self.end = end.map(|end| self.end.filter(|it| it.0 == end).unwrap_or((end, now)));
+        let is_at_rest = self.end.is_some_and(|(_, since)| now >= since + AT_REST);
+        !is_at_rest || self.copied_at.is_none_or(|at| now >= at + AT_REST)
+    }
 }
 
 struct MasterTables {
     desired: watch::Receiver<Arc<Desired>>,
+    report: watch::Receiver<Option<Arc<HostReport>>>,
     client: Client,
+    paces: BTreeMap<InstanceName, Pace>,
 }
 
 impl Task for MasterTables {
@@ -76,19 +98,29 @@ impl Task for MasterTables {
         let (goal, mut all) = (Arc::clone(&self.desired.borrow()), Ok(()));
         acl::renew(&self.client, &goal);
         for slave in goal.instances.iter().filter(|it| it.launch.role == Role::Slave) {
-            all = all.and(unless_silent(keep(&self.client, slave).await, slave));
+            let (name, report, now) = (&slave.launch.instance, self.report.borrow().clone(), Instant::now());
+            let seen = report.iter().flat_map(|it| &it.instances).find(|it| it.instance == *name && it.is_ready());
+            let pace = self.paces.entry(name.clone()).or_default();
+            let is_due = pace.is_due(seen.and_then(|it| it.max_offset), now);
+            let kept = keep(&self.client, slave, is_due).await;
+            if is_due && kept.is_ok() {
+                pace.copied_at = Some(now);
+            }
+            all = all.and(unless_silent(kept, slave));
         }
         all.map(|()| Next::After(EVERY))
     }
 }
 
-async fn keep(client: &Client, slave: &Instance) -> anyhow::Result<()> {
+async fn keep(client: &Client, slave: &Instance, wants_all: bool) -> anyhow::Result<()> {
     let Some(master) = slave.broker.as_ref().and_then(|broker| broker.master()) else { return Ok(()) };
     // The loop makes this folder, with the rights that RocketMQ's account needs.
     if !presence::known(&slave.launch.directory)? || !super::copies::is_kept(&slave.launch) {
         return Ok(());
     }
-    renew(&Broker::new(client, master.address.to_string(), TIMEOUT), &slave.launch).await
+    let tables = TABLES.iter().filter(|it| wants_all || it.file == OFFSETS);
+    let master = Broker::new(client, master.address.to_string(), TIMEOUT);
+    fetch(&master, &slave.launch.directory.join("master-tables"), tables).await
 }
 
 /// Copies a master's tables now.
@@ -239,6 +271,17 @@ mod tests {
     };
     use std::fs;
     use tokio_util::codec::Encoder;
+
+    #[test]
+    fn topics_are_copied_in_every_pass_unless_the_log_stands_still() {
+        let (mut pace, began) = (Pace::default(), Instant::now());
+        let passes = [(0, Some(7)), (40, Some(7)), (50, Some(7)), (90, Some(7)), (100, Some(7)), (110, Some(8))];
+        let due = passes.into_iter().chain([(170, Some(8)), (180, Some(8)), (190, None)]).map(|(second, end)| {
+            let now = began + Duration::from_secs(second);
+            pace.is_due(end, now).then(|| pace.copied_at = Some(now)).is_some()
+        });
+        assert_eq!(Vec::from_iter(due), [true, true, false, true, false, true, true, false, true]);
+    }
 
     #[test]
     fn a_copy_is_outdated_by_any_byte_or_another_length() {

@@ -20,14 +20,14 @@ use std::{
 const SERVING: [&str; 7] =
     ["AdminBroker", "ConsumerManage", "RemotingExecut", "NettyServer", "NettyNIO", "NettyEPOLL", "PullMessageThr"];
 
-/// How often a minute the agents ask a master, by a trace of one agent.
+/// How often a minute the agents ask a master whose log grows, by a trace of one agent.
 const REQUESTS: [(RequestCode, u32); 7] = [
     (RequestCode::GetBrokerHaStatus, 28),
     (RequestCode::GetAllConsumerOffset, 12),
     (RequestCode::GetAllTopicConfig, 6),
     (RequestCode::GetAllSubscriptionGroupConfig, 6),
     (RequestCode::GetAllDelayOffset, 6),
-    (RequestCode::GetBrokerConfig, 2),
+    (RequestCode::GetBrokerConfig, 1),
     (RequestCode::GetBrokerRuntimeInfo, 1),
 ];
 

@@ -15,13 +15,17 @@ use std::{collections::BTreeMap, time::Duration};
 
 /// The longest time that they are kept. With the pause between two rounds, no figure is older than a minute.
 pub const KEPT: Duration = Duration::from_secs(52);
-/// The same for the start of another member's log, which only retention moves.
-pub const START_KEPT: Duration = Duration::from_secs(180);
 /// A request that has waited this long may be the first sign of a busy broker.
 const WAIT: Duration = Duration::from_millis(100);
 /// A timer that keeps up is at most a second behind. A slave's shows its master's saved position, which it copies every
 /// 3 s (`SlaveSynchronize.syncTimerCheckPoint`).
 const TIMER: Duration = Duration::from_secs(8);
+
+/// Returns how long the start of another member's log is kept, which only retention moves. No finding follows from a log
+/// that begins where this member's does, and the probe asks again when this one loses a file.
+pub fn start_kept(own: Option<u64>, other: Option<u64>) -> Duration {
+    Duration::from_secs(if own == other { 900 } else { 180 })
+}
 
 /// Returns whether a broker with this configuration takes sends as usual. Drains and fences count its messages.
 pub fn is_unfenced(config: &BTreeMap<String, String>) -> bool {
