@@ -185,6 +185,11 @@ pub fn of_operations() -> Vec<Suite<Lab>> {
         ),
         suite!("heir", readme(), operations::a_promoted_slave_stops_waiting_for_an_old_master_whose_host_is_replaced),
         suite!("add-host", readme(), operations::an_added_host_serves_although_its_join_is_killed_and_a_host_is_lost),
+        suite!(
+            "downgrade",
+            Lab::of_the_readme("5.5.1", "2m-2s-sync"),
+            downgrades::a_crash_takes_no_broker_with_timer_messages_back_to_4_x,
+        ),
         suite!("upgrade", readme(), operations::an_upgrade_ends_without_its_command),
         suite!("upgrade-lost", readme(), operations::a_promotion_interrupts_an_upgrade_which_can_be_typed_again),
         suite!(

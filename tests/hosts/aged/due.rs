@@ -18,7 +18,7 @@ use std::time::{Duration, Instant};
 pub const WINDOW: u64 = 300;
 
 /// Sends one message for each value of a property. Returns their bodies.
-fn send_later(lab: &Lab, topic: &str, property: &str, values: impl Iterator<Item = u64>) -> Vec<String> {
+pub fn send_later(lab: &Lab, topic: &str, property: &str, values: impl Iterator<Item = u64>) -> Vec<String> {
     let broker = warm_up(lab, GROUP);
     let send = |(number, value): (usize, u64)| {
         let body = format!("{property}-{number}");

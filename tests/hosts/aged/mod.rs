@@ -4,7 +4,7 @@
 //! `RELEASE=COMMIT` runs the claims on a released package.
 
 mod copies;
-mod due;
+pub mod due;
 mod oddities;
 pub mod past;
 pub mod queues;

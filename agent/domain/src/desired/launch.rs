@@ -137,6 +137,11 @@ impl Launch {
         trees.map(|tree| self.binds.get(tree).unwrap_or(tree)).collect()
     }
 
+    /// Returns the file that keeps a broker's unit from starting while its way back to 4.x is in doubt.
+    pub fn downgrade_bar(&self) -> PathBuf {
+        self.directory.join("notes/downgrade.json")
+    }
+
     /// Returns whether it is a member of DLedger.
     pub fn is_voter(&self) -> bool {
         self.store.as_ref().is_some_and(|it| matches!(it.format, StoreFormat::Dledger { .. }))

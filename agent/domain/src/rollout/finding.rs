@@ -31,10 +31,15 @@ findings! {
         => "它是唯一的主节点：没有它就没有谁接收消息",
         "‹选一个合适的时间，在 {host} 上 `rocketmq-agent restart {instance} --now`›";
     DOWNGRADE: "unsafe-downgrade",
-        "it keeps the newer release until its next crash or boot: {why}",
+        "it keeps the newer release, and would not start after a crash or a boot: {why}",
         "apply a cluster file with the newer release again. To give that data up: `rocketmq-agent restart {instance} --now` on {host}"
-        => "它保留较新的版本，直到下一次崩溃或开机：{why}",
+        => "它保留较新的版本，崩溃或开机之后不会启动：{why}",
         "重新应用写有较新版本的集群文件。如果要放弃这些数据：在 {host} 上 `rocketmq-agent restart {instance} --now`";
+    DOWNGRADE_BARRED: "unsafe-downgrade",
+        "it has ended before its turn to go back to {version}, and may have timer messages that this release never delivers",
+        "apply a cluster file with the newer release again. To give those messages up, delete {path}"
+        => "它在轮到自己退回 {version} 之前就结束了，而且可能有该版本永远不会投递的定时消息",
+        "重新应用写有较新版本的集群文件。如果要放弃这些消息，请删除 {path}";
     REPAIR_WAITS: "repair-waits" [Alarm],
         "a repair needs a restart of this slave, and its master cannot go on alone: sends‹ to {topics}› would fail for about a minute",
         "run `rocketmq-agent restart {instance}` on {host} at a time of your choice"

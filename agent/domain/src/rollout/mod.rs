@@ -7,6 +7,7 @@
 
 mod alone;
 mod cures;
+pub mod downgrade;
 mod drain;
 pub mod finding;
 mod gate;

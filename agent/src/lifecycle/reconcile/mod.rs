@@ -4,6 +4,7 @@
 mod adopted;
 mod apply;
 mod clone;
+mod downgrades;
 mod ends;
 mod goal;
 mod hangs;
@@ -163,6 +164,9 @@ impl<S: Supervisor> Reconciler<S> {
             plan.steps.clear();
             plan.blocked.push(Blocked { instance: None, cause: cause.clone() });
         }
+        if may_write && goal.waits.is_none() {
+            self.guard_downgrades(goal, &observed, &mut plan).await;
+        }
         self.journal.log_blocked(&goal.desired.host, &plan);
         if self.publish_pids(&observed) {
             self.note_disks(goal);
@@ -312,11 +316,12 @@ impl<S: Supervisor> Reconciler<S> {
         if let Some(instance) = goal.desired.instance(name).filter(|_| is_due) {
             return self.adoptions.begin(&goal.desired, instance).await.map(|()| true);
         }
-        // Hold it first: if the agent dies meanwhile, the next one does not start it again.
-        if stop.stays
-            && let Some(instance) = goal.desired.instance(name)
-        {
-            self.supervisor.hold(&instance.launch).await?;
+        match goal.desired.instance(name) {
+            // Hold it first: if the agent dies meanwhile, the next one does not start it again.
+            Some(instance) if stop.stays => self.supervisor.hold(&instance.launch).await?,
+            // Its turn has asked the process, or a person has said `--now`.
+            Some(instance) if its.is_some() => downgrades::lift(instance)?,
+            _ => {}
         }
         Ok(self.supervisor.stop(name).await.map(|()| false)?)
     }
@@ -334,15 +339,21 @@ impl<S: Supervisor> Reconciler<S> {
         for instance in desired.instances.iter().filter(|it| !self.adoptions.is_foreign(&it.launch.instance)) {
             (self.channels.alive)();
             let name = &instance.launch.instance;
-            let outcome = match observed.processes.get(name).and_then(Fact::known) {
-                Some(ProcessState::Running { .. }) => self.supervisor.keep(&instance.launch).await,
-                Some(ProcessState::Stopped { backing_off: true, .. }) => {
-                    self.supervisor.update_start(&instance.launch).await
+            let outcome = async {
+                match observed.processes.get(name).and_then(Fact::known) {
+                    Some(ProcessState::Running { .. }) => {
+                        self.supervisor.keep(&instance.launch).await?;
+                        downgrades::note_release(instance)?;
+                    }
+                    Some(ProcessState::Stopped { backing_off: true, .. }) => {
+                        self.supervisor.update_start(&instance.launch).await?;
+                    }
+                    _ => {}
                 }
-                _ => Ok(()),
+                anyhow::Ok(())
             };
-            if let Err(error) = outcome {
-                warn!(instance = %name, "{name}: {:#}", anyhow::Error::from(error));
+            if let Err(error) = outcome.await {
+                warn!(instance = %name, "{name}: {error:#}");
             }
         }
         for name in observed.processes.keys().filter(|name| desired.instance(name).is_none()) {

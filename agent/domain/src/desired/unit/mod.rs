@@ -5,6 +5,7 @@
 //! reload, and an unknown value may keep the unit from starting.
 
 mod address;
+mod downgrade;
 pub mod drain;
 mod lock;
 pub mod mount;
@@ -146,6 +147,7 @@ pub fn render(launch: &Launch, options: &Options<'_>) -> Result<String, UnitErro
     let last_check = admission.as_ref().map(|wait| format!("{wait} --now"));
     let steps = [
         ("Ends when this machine has its host's address: a clone starts nothing.", address::wait(launch, options)?),
+        ("Waits if the broker is to go back to 4.x, until the agent allows that.", downgrade::wait(launch)?),
         ("Ends when there is a permit: no member starts on a commit log that lacks what the other one has.", admission),
         ("After a crash: repairs the timer wheel and shortens the recovery. It may fail.", recovery(launch, options)?),
         ("Consumer offsets that the slave has newer. Its failure is none of the instance's.", carry(launch, options)?),

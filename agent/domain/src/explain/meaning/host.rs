@@ -190,7 +190,7 @@ meanings! {
         "Check the permissions of the folder that the reason names." => "查看原因中所说目录的权限。";
     "unsafe-downgrade":
         "A broker is to go back to 4.x, and has data that only 5.x can read." => "一个 broker 要退回 4.x，但它有只有 5.x 才能读取的数据。",
-        "Its restart waits, because 4.x would never deliver those messages." => "它的重启在等待，因为 4.x 不会投递这些消息。",
+        "Its restart or start waits, because 4.x would never deliver those messages." => "它的重启或启动在等待，因为 4.x 不会投递这些消息。",
         "Apply a cluster file with the newer release again, or wait until its timer messages are delivered." => "重新应用写有较新版本的集群文件，或者等它的定时消息投递完。";
     "users-missing":
         "The dashboard requires a login, but the file with its users does not exist." => "dashboard 要求登录，但存放用户的文件不存在。",
