@@ -176,13 +176,14 @@ released: $(RELEASED:%=target/packages/%/built) ## The packages of the earlier r
 
 # 8194ca7 knows only the profile `release`.
 UNOPTIMISED := PACKAGE_PROFILE=dev $(addprefix CARGO_PROFILE_,DEV_DEBUG=false RELEASE_LTO=off RELEASE_OPT_LEVEL=0)
+target/packages/%/built: WITH_RPM = $(filter $*,$(lastword $(RELEASED)))
 target/packages/%/built:
-	@$(UNOPTIMISED) tests/setup.sh deb
+	@$(UNOPTIMISED) tests/setup.sh deb $(if $(WITH_RPM),repositories)
 	rm -rf $(@D) && mkdir -p $(@D)/tree
 	git archive $* | tar -x -C $(@D)/tree
 	SOURCE_DATE_EPOCH=$$(git log -1 --format=%ct $*) $(UNOPTIMISED) \
-		PACKAGING_TOOLS=$${PACKAGING_TOOLS:-$(abspath target/tools)} $(@D)/tree/packaging/build.sh deb
-	mv $(@D)/tree/target/packages/*.deb $(@D)
+		PACKAGING_TOOLS=$${PACKAGING_TOOLS:-$(abspath target/tools)} $(@D)/tree/packaging/build.sh deb $(if $(WITH_RPM),rpm)
+	mv $(@D)/tree/target/packages/rocketmq-agent* $(@D)
 	rm -rf $(@D)/tree && touch $@
 
 # What single suites need: tests/more/needs.txt.

@@ -12,6 +12,7 @@ use crate::{
         runner::{Suite, claims},
         until,
     },
+    released,
     vm::{self, Age, DATA, Vm},
 };
 use std::fs;
@@ -47,6 +48,14 @@ pub fn suites() -> Vec<Suite<Lab>> {
     vec![
         Suite { name: "systemd-219", lab: || lab(CENTOS_7, "2m-2s-sync", &["vm1", "vm2"]), claims: claims() },
         Suite { name: "systemd-239", lab: || lab(EL_8, "2m-2s-sync", &["vm1", "vm2"]), claims: claims() },
+        Suite {
+            name: "rpm-from-eee5e6c2",
+            lab: || lab(CENTOS_7, "2m-2s-sync", &["vm1", "vm2"]),
+            claims: claims![Lab:
+                old::dnf_upgrades_a_loaded_cluster_with_no_restarted_broker_and_no_failed_send,
+                bring_up::stopping_the_hosts_leaves_no_abort_file,
+            ],
+        },
         Suite {
             name: "repositories",
             lab: || lab(CENTOS_7, "single", &["vm1"]),
@@ -142,6 +151,22 @@ pub fn an_upgrade_with_dnf_disturbs_no_jvm_and_no_send(lab: &mut Lab) {
     assert_eq!(lab.pids(), before);
 }
 
+pub fn dnf_upgrades_a_loaded_cluster_with_no_restarted_broker_and_no_failed_send(lab: &mut Lab) {
+    for vm in &mut lab.vms {
+        boot_with_repositories(vm);
+        vm.copy_in(&real::root().join("target/packages/eee5e6c2/rocketmq-agent-0.3.0-1.x86_64.rpm"), "root/old.rpm");
+        shell(vm, &dnf("--repo=first install /root/old.rpm"));
+        assert!(shell(vm, "rocketmq-agent --version").contains("0.3.0"));
+    }
+    joining::installed_hosts_become_a_cluster(lab);
+    released::upgrade_under_load(lab, |vm| {
+        let agent = vm.property("rocketmq-agent", "MainPID");
+        shell(vm, &dnf("--repo=first upgrade rocketmq-agent"));
+        assert!(shell(vm, "rocketmq-agent --version").contains(env!("CARGO_PKG_VERSION")));
+        assert_ne!(vm.property("rocketmq-agent", "MainPID"), agent, "the upgrade restarts the agent");
+    });
+}
+
 pub fn a_frozen_broker_is_ended_without_a_pidfd(lab: &mut Lab) {
     let frozen = lab.pid("vm1", "broker-b");
     lab.vms[0].signal(frozen, "STOP");
@@ -196,8 +221,8 @@ pub fn apt_and_dnf_install_only_what_was_signed(lab: &mut Lab) {
         "rm -rf /var/lib/apt/lists/*; apt-get update && apt-get install --yes --no-install-recommends rocketmq-agent";
     let with_dnf = format!("rm -rf /var/cache/dnf; {}", dnf("--repo=first install rocketmq-agent"));
     for (install, remove, patterns) in [
-        (apt, "apt-get purge --yes rocketmq-agent".to_owned(), ["apt/dists/stable/InRelease", "apt/pool/*.deb"]),
-        (&with_dnf, dnf("--repo=first remove rocketmq-agent"), ["dnf/repodata/repomd.xml", "dnf/*.rpm"]),
+        (apt, "apt-get purge --yes rocketmq-agent".to_owned(), ["apt/dists/stable/InRelease", "apt/pool/*_amd64.deb"]),
+        (&with_dnf, dnf("--repo=first remove rocketmq-agent"), ["dnf/repodata/repomd.xml", "dnf/*.x86_64.rpm"]),
     ] {
         patterns.iter().for_each(|pattern| refuses_a_changed_byte(vm, pattern, install));
         shell(vm, install);
@@ -209,7 +234,7 @@ pub fn apt_and_dnf_install_only_what_was_signed(lab: &mut Lab) {
 
 /// Its JVMs are the agent's children, on a kernel without pidfd.
 pub fn the_tar_archive_installs_and_upgrades(lab: &mut Lab) {
-    const INSTALL: &str = "cd /root && tar -xf /srv/signed/*.tar.gz && rocketmq-agent-*/install.sh";
+    const INSTALL: &str = "cd /root && tar -xf /srv/signed/*x86_64.tar.gz && rocketmq-agent-*/install.sh";
     let vm = &lab.vms[0];
     assert!(shell(vm, INSTALL).contains("rocketmq-agent init"));
     vm.copy_in(&real::zip(lab.version), "opt/rocketmq.zip");

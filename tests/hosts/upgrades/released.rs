@@ -7,6 +7,7 @@ use crate::{
     one_file::{FILE, apply, generation, until_works_from},
     promoted,
     real::{LONG, poll},
+    vm::Vm,
     workload::{Workload, set_aside},
 };
 use std::time::Duration;
@@ -23,7 +24,7 @@ pub fn a_cluster_of_de5c657e_is_upgraded_under_load_and_no_broker_restarts(lab: 
     assert!(!before.1.is_empty(), "no message was set aside");
     // de5c657e reports only the timelines of slaves.
     assert_eq!(timelines(lab), [None, None, Some(1), Some(2)]);
-    upgrade(lab, &mut clients);
+    upgrade(lab, &mut clients, with_dpkg);
     assert_eq!((lab.pids(), set_aside(lab)), before);
     assert_eq!(timelines(lab), [None, Some(2), Some(1), Some(2)]);
     lab.until_reason("vm2", GROUPS[1], "tail-set-aside");
@@ -40,8 +41,12 @@ pub fn a_cluster_of_de5c657e_is_upgraded_under_load_and_no_broker_restarts(lab: 
 }
 
 pub fn an_upgrade_under_load_restarts_no_broker_and_fails_no_send(lab: &mut Lab) {
+    upgrade_under_load(lab, with_dpkg);
+}
+
+pub fn upgrade_under_load(lab: &Lab, install: fn(&Vm)) {
     let (mut clients, pids) = (Workload::start(lab, "released"), lab.pids());
-    upgrade(lab, &mut clients);
+    upgrade(lab, &mut clients, install);
     assert_eq!(lab.pids(), pids);
     assert!(MEMBERS.iter().all(|(host, group)| !lab.instance(host, group).unwrap().restart_pending));
 }
@@ -49,8 +54,7 @@ pub fn an_upgrade_under_load_restarts_no_broker_and_fails_no_send(lab: &mut Lab)
 /// Only vm1 gets the new agent. Each host then loses its power, so each agent asks and answers a comparison.
 pub fn a_mixed_pair_commits_and_survives_a_power_loss(lab: &mut Lab) {
     let (mut clients, pids, vm1) = (Workload::start(lab, "mixed"), lab.pids(), lab.host("vm1"));
-    vm1.copy_in(&package(), "root/rocketmq-agent.deb");
-    vm1.ok(&["dpkg", "-i", "/root/rocketmq-agent.deb"]);
+    with_dpkg(vm1);
     lab.until_ready();
     let file = vm1.read(FILE);
     for vm in &lab.vms {
@@ -69,10 +73,14 @@ pub fn a_mixed_pair_commits_and_survives_a_power_loss(lab: &mut Lab) {
     all_logs_agree(lab);
 }
 
-fn upgrade(lab: &Lab, clients: &mut Workload) {
+fn with_dpkg(vm: &Vm) {
+    vm.copy_in(&package(), "root/rocketmq-agent.deb");
+    vm.ok(&["dpkg", "-i", "/root/rocketmq-agent.deb"]);
+}
+
+fn upgrade(lab: &Lab, clients: &mut Workload, install: fn(&Vm)) {
     for vm in &lab.vms {
-        vm.copy_in(&package(), "root/rocketmq-agent.deb");
-        vm.ok(&["dpkg", "-i", "/root/rocketmq-agent.deb"]);
+        install(vm);
         lab.until_ready();
         GROUPS.iter().for_each(|group| clients.until_acknowledged_by(group, 200));
     }
