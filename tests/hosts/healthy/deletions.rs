@@ -121,8 +121,12 @@ pub fn a_repair_that_would_fail_sends_waits_for_a_person(lab: &mut Lab) {
     send(lab, GROUP, SOLE, "first", 1);
     let (sender, slave) = (Sender::start_with_defaults(lab, SOLE, "waiting", 10), slave_host(lab));
     fill(lab, "Anew", "old", 100);
+    // An agent that looks before the topic is filled again needs no restart.
+    let pids = lab.pids();
+    lab.host(slave).ok(&["systemctl", "stop", "rocketmq-agent"]);
     delete(lab, "Anew");
-    let (new, pids) = (fill(lab, "Anew", "new", 30), lab.pids());
+    let new = fill(lab, "Anew", "new", 30);
+    lab.host(slave).ok(&["systemctl", "start", "rocketmq-agent"]);
     poll(LONG, "the agent asks for a person", || {
         let said = vm::text(&agent(&lab.vms[0], "explain"));
         let asks = said.contains("repair-waits") && said.contains(SOLE) && said.contains("restart");
