@@ -1,7 +1,8 @@
 //! Plans what the agent does to one running broker, as [`crate::plan`] does for files and processes. In: the desired
 //! instance, what the probe found, and a [`Memory`] of the process. Out: [`Action`]s, in order.
 //!
-//! An agent that restarts forgets its memory, which only makes it wait longer. [`Action::NoteKeys`] is on disk.
+//! An agent that restarts forgets its memory. It then waits longer, and lets a former master serve reads again.
+//! [`Action::NoteKeys`] is on disk.
 
 mod former_master;
 mod gate;

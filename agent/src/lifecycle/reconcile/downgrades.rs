@@ -2,7 +2,7 @@
 
 use super::{Goal, Reconciler};
 use crate::{
-    host::{presence, unprivileged},
+    host::{files::FileError, presence, unprivileged},
     rocketmq::backlog::TIMER,
     store::{
         notes::Note,
@@ -20,6 +20,7 @@ use rocketmq_agent_domain::{
     },
     vocabulary::{Cause, Fact},
 };
+use std::path::Path;
 
 fn ran_5(launch: &Launch) -> Note<()> {
     Note::new(&launch.directory, "ran-5")
@@ -82,7 +83,7 @@ impl<S: Supervisor> Reconciler<S> {
         let launch = &instance.launch;
         match step {
             Step::Bar => set_bar(launch)?,
-            Step::CheckStore if self.has_had_timers(launch).await? => {
+            Step::CheckStore if self.may_have_timers(launch).await? => {
                 if !facts.is_barred {
                     set_bar(launch)?;
                 }
@@ -98,11 +99,30 @@ impl<S: Supervisor> Reconciler<S> {
         Ok(None)
     }
 
-    /// After a crash, only a running broker could tell whether its timer messages have all been delivered.
-    async fn has_had_timers(&self, launch: &Launch) -> anyhow::Result<bool> {
-        let Some(queue) = launch.store.as_ref().map(|it| it.root.join("consumequeue").join(TIMER)) else {
-            return Ok(false);
-        };
-        Ok(unprivileged::beside(self.account, DEADLINE, move || presence::known(&queue)).await??)
+    async fn may_have_timers(&self, launch: &Launch) -> anyhow::Result<bool> {
+        let Some(root) = launch.store.as_ref().map(|it| it.root.clone()) else { return Ok(false) };
+        Ok(unprivileged::beside(self.account, DEADLINE, move || may_have_timers(&root)).await??)
+    }
+}
+
+/// Only a running broker could tell whether its timer messages have all been delivered. A store without its tables may
+/// lie on a disk that is not mounted yet.
+fn may_have_timers(store: &Path) -> Result<bool, FileError> {
+    Ok(!presence::known(&store.join("config"))? || presence::known(&store.join("consumequeue").join(TIMER))?)
+}
+
+#[cfg(test)]
+#[allow(clippy::unwrap_used)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn only_a_store_that_is_there_proves_that_it_has_had_no_timer() {
+        let store = tempfile::tempdir().unwrap();
+        let found = ["", "config", "consumequeue/Orders", "consumequeue/rmq_sys_wheel_timer"].map(|folder| {
+            std::fs::create_dir_all(store.path().join(folder)).unwrap();
+            may_have_timers(store.path()).unwrap()
+        });
+        assert_eq!(found, [true, false, false, true]);
     }
 }
