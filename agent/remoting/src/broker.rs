@@ -2,7 +2,7 @@
 //! messages. `ha_status.rs` asks about replication. No request here changes a role.
 
 use super::{
-    Client, LogEnds, OnlineConfig, OnlineKey, RemotingError, Request, RequestCode, ResponseCode, RuntimeInfo,
+    Client, LogEnds, OnlineConfig, OnlineKey, Perm, RemotingError, Request, RequestCode, ResponseCode, RuntimeInfo,
     SubscriptionGroup, TopicConfig,
     endpoint::Endpoint,
     properties,
@@ -12,7 +12,7 @@ use super::{
 };
 use bytes::Bytes;
 use rocketmq_agent_domain::rocketmq::topics::DrillTopic;
-use rocketmq_agent_domain::{admission::offsets::Offsets, health::permission, vocabulary::Line};
+use rocketmq_agent_domain::{admission::offsets::Offsets, vocabulary::Line};
 use serde::{
     Deserialize,
     de::{DeserializeOwned, IgnoredAny},
@@ -86,7 +86,8 @@ impl Broker {
     /// # Errors
     /// See [`Client::call`].
     pub async fn refuses_reads(&self) -> Result<bool, RemotingError> {
-        Ok(self.config().await?.get(OnlineKey::BrokerPermission.name()).is_some_and(|it| !permission::reads(it)))
+        let permission = self.config().await?.remove(OnlineKey::BrokerPermission.name());
+        Ok(permission.is_some_and(|it| !it.parse().map(Perm).is_ok_and(Perm::is_readable)))
     }
 
     /// Changes configuration while the broker runs (code 25). It then reads the configuration back, because the broker

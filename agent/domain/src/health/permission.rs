@@ -36,11 +36,6 @@ pub fn writes(permission: &str) -> bool {
     permission.parse::<u8>().is_ok_and(|bits| bits & 2 != 0)
 }
 
-/// Returns whether a broker with this permission answers pulls (`PermName.PERM_READ`).
-pub fn reads(permission: &str) -> bool {
-    permission.parse::<u8>().is_ok_and(|bits| bits & 4 != 0)
-}
-
 /// Returns the permission that a process should have. Without a note the agent changes nothing.
 pub fn wanted<'p>(is_fenced: bool, note: Option<&'p FenceNote>, pid: u32, has: &'p str) -> &'p str {
     match note {
