@@ -31,9 +31,9 @@ findings! {
         => "它是唯一的主节点：没有它就没有谁接收消息",
         "‹选一个合适的时间，在 {host} 上 `rocketmq-agent restart {instance} --now`›";
     DOWNGRADE: "unsafe-downgrade",
-        "it keeps the newer release, and would not start after a crash or a boot: {why}",
+        "it keeps the newer release until its next crash or boot: {why}",
         "apply a cluster file with the newer release again. To give that data up: `rocketmq-agent restart {instance} --now` on {host}"
-        => "它保留较新的版本，崩溃或开机之后不会启动：{why}",
+        => "它保留较新的版本，直到下一次崩溃或开机：{why}",
         "重新应用写有较新版本的集群文件。如果要放弃这些数据：在 {host} 上 `rocketmq-agent restart {instance} --now`";
     DOWNGRADE_BARRED: "unsafe-downgrade",
         "it has ended before its turn to go back to {version}, and may have timer messages that this release never delivers",
