@@ -176,7 +176,7 @@ released: $(RELEASED:%=target/packages/%/built) ## The packages of the earlier r
 
 # 8194ca7 knows only the profile `release`.
 UNOPTIMISED := PACKAGE_PROFILE=dev $(addprefix CARGO_PROFILE_,DEV_DEBUG=false RELEASE_LTO=off RELEASE_OPT_LEVEL=0)
-target/packages/%/built: WITH_RPM = $(filter $*,$(lastword $(RELEASED)))
+target/packages/%/built: WITH_RPM = $(filter $*,eee5e6c2)
 target/packages/%/built:
 	@$(UNOPTIMISED) tests/setup.sh deb $(if $(WITH_RPM),repositories)
 	rm -rf $(@D) && mkdir -p $(@D)/tree
