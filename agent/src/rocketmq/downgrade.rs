@@ -2,7 +2,11 @@
 
 use super::{
     acl, backlog,
-    remoting::{Broker, RemotingError, TopicConfig},
+    remoting::{Broker, RemotingError, TopicConfig, topics_of},
+};
+use crate::host::{
+    files::{self, FileError},
+    presence,
 };
 use rocketmq_agent_domain::{
     language::Text,
@@ -10,7 +14,7 @@ use rocketmq_agent_domain::{
     topology::Topology,
     vocabulary::{BrokerName, Line, Version, chain},
 };
-use std::{net::SocketAddr, time::Duration};
+use std::{net::SocketAddr, path::Path, time::Duration};
 
 const TIMEOUT: Duration = Duration::from_secs(5);
 /// Messages of a longer topic have a format at which 4.x cuts the commit log off (`MessageVersion`, 5.1.0-5.5.0).
@@ -71,10 +75,42 @@ async fn of_broker(broker: &Broker) -> Result<Option<Text>, RemotingError> {
     let config = broker.config().await?;
     let is_set = |key: &str, value: &str| config.get(key).is_some_and(|set| set.eq_ignore_ascii_case(value));
     if is_set("storeType", "defaultRocksDB") || is_set("configManagerVersion", "v2") {
-        return Ok(Some(text!("tables in RocksDB", " RocksDB 中的表")));
+        return Ok(Some(rocksdb_tables()));
     }
-    let topic = broker.topics().await?.into_values().find(needs_5).map(|it| Line::excerpt(&it.topic_name));
-    Ok(topic.map(|topic| text!("the topic {topic}", "主题 {topic}")))
+    Ok(broker.topics().await?.into_values().find(needs_5).map(|it| topic(&it.topic_name)))
+}
+
+/// Returns what the store of a stopped broker may hold that 4.x cannot read. Only a running broker could tell whether its
+/// timer messages have all been delivered.
+pub fn of_store(store: &Path) -> Result<Option<Text>, FileError> {
+    let (has, names) = (|it| presence::known(&store.join(it)), |it| files::entries(&store.join(it)));
+    // Its disk may not be mounted yet.
+    if !has("config")? {
+        return Ok(Some(text!("timer messages in a store that is missing now", "定时消息（它的存储现在不在）")));
+    }
+    let queues = names("consumequeue")?;
+    if queues.iter().any(|it| it == backlog::TIMER) {
+        return Ok(Some(text!("timer messages", "定时消息")));
+    }
+    // `RocksDBTopicConfigManager` and `ConfigStorage`, 5.3.3.
+    if has("config/topics")? || has("config/rdb")? {
+        return Ok(Some(rocksdb_tables()));
+    }
+    // The folders speak for a torn table, and the table for a first message that has no folder yet.
+    let table = files::read(&store.join("config/topics.json"))?.and_then(|it| topics_of(&it).ok()).unwrap_or_default();
+    let listed = table.into_values().filter(needs_5).map(|it| it.topic_name);
+    let long = queues.into_iter().filter(|it| it.len() > LONGEST_TOPIC);
+    let special = [names("batchconsumequeue")?, names("compaction/compactionLog")?].concat();
+    Ok(listed.chain(long).chain(special).next().map(|it| topic(&it)))
+}
+
+fn rocksdb_tables() -> Text {
+    text!("tables in RocksDB", " RocksDB 中的表")
+}
+
+fn topic(name: &str) -> Text {
+    let topic = Line::excerpt(name);
+    text!("the topic {topic}", "主题 {topic}")
 }
 
 /// Returns whether a topic is stored in a format of 5.x (`TopicAttributes`, 5.0.0-5.5.0).
@@ -84,8 +120,43 @@ fn needs_5(topic: &TopicConfig) -> bool {
 }
 
 #[cfg(test)]
+#[allow(clippy::unwrap_used)]
 mod tests {
     use super::*;
+    use std::fs;
+
+    /// Returns the obstacle in a store with these folders and this table of topics.
+    fn found(folders: &[&str], table: &str) -> Option<String> {
+        let store = tempfile::tempdir().unwrap();
+        let all = ["config", "consumequeue/Orders", "batchconsumequeue", "compaction/compactionLog"];
+        all.iter().chain(folders).for_each(|it| fs::create_dir_all(store.path().join(it)).unwrap());
+        fs::write(store.path().join("config/topics.json"), table).unwrap();
+        of_store(store.path()).unwrap().map(|it| it.to_string())
+    }
+
+    #[test]
+    fn a_stopped_broker_is_held_for_all_that_a_running_one_is() {
+        let long = format!("consumequeue/%RETRY%{}", "g".repeat(121));
+        let cases = [
+            ("consumequeue/rmq_sys_wheel_timer", "timer messages"),
+            ("config/topics", "tables in RocksDB"),
+            ("config/rdb", "tables in RocksDB"),
+            ("batchconsumequeue/Batches", "the topic Batches"),
+            ("compaction/compactionLog/Keys", "the topic Keys"),
+            (&long, "the topic %RETRY%g"),
+        ];
+        for (folder, what) in cases {
+            assert!(found(&[folder], "torn").is_some_and(|it| it.starts_with(what)), "{folder}");
+        }
+        let keys = r#""topicName":"Keys","readQueueNums":1,"writeQueueNums":1,"perm":6,"attributes":{"cleanup.policy":"COMPACTION"}"#;
+        let table = format!(r#"{{"topicConfigTable":{{"Keys":{{{keys}}}}}}}"#);
+        assert_eq!([found(&[], &table), found(&[], "torn")], [Some("the topic Keys".to_owned()), None]);
+    }
+
+    #[test]
+    fn a_missing_store_proves_nothing() {
+        assert!(of_store(tempfile::tempdir().unwrap().path()).unwrap().is_some());
+    }
 
     #[test]
     fn batch_queues_compaction_and_long_names_need_5_x() {

@@ -3,13 +3,15 @@
 use crate::{
     aged::{
         due::send_later,
-        past::{GROUP, create},
+        past::{GROUP, create, master, send},
     },
     lab::Lab,
     members::never,
     one_file::{FILE, apply},
     real::{LONG, until, zip},
+    vm::{self, DATA},
 };
+use rocketmq_agent::rocketmq::remoting::TopicConfig;
 use std::time::Duration;
 
 /// The file leaves restarts to the operator. vm1 has the master with the timers, and a slave without any.
@@ -31,12 +33,35 @@ pub fn a_crash_takes_no_broker_with_timer_messages_back_to_4_x(lab: &mut Lab) {
     until(LONG, "the slave has gone back", || {
         lab.instance("vm1", "broker-b").is_ok_and(|it| it.version.as_deref() == Some("V4_9_4"))
     });
-    let status = crate::vm::text(&vm.exec(&["rocketmq-agent", "status"]));
+    let status = vm::text(&vm.exec(&["rocketmq-agent", "status"]));
     println!("{status}");
     assert!(status.contains("may have timer messages") && !has_started());
+    let compacted = a_late_topic_holds_a_master_that_has_no_note(lab);
 
     apply(vm, &newer);
     lab.until_ready();
     assert_eq!(lab.instance("vm1", GROUP).unwrap().version.as_deref(), Some("V5_5_1"));
     lab.receive_all("Timed", "TimedReader", &timers);
+    lab.receive_all("Compacted", "CompactedReader", &compacted);
+}
+
+/// vm2 has the master of broker-b, which has never had a timer. Returns the bodies of the topic.
+fn a_late_topic_holds_a_master_that_has_no_note(lab: &Lab) -> Vec<String> {
+    let (vm, bar) = (lab.host("vm2"), format!("{DATA}/broker-b/notes/downgrade.json"));
+    // An agent of 0.3.0 that has begun the downgrade leaves no file.
+    vm.ok(&["systemctl", "stop", "rocketmq-agent"]);
+    std::fs::remove_file(vm.path(&bar)).unwrap();
+    vm.ok(&["systemctl", "start", "rocketmq-agent"]);
+    until(LONG, "the bar is back", || vm.path(&bar).exists());
+
+    let attributes = [("cleanup.policy".to_owned(), "COMPACTION".to_owned())].into();
+    let topic = TopicConfig { attributes, ..TopicConfig::new("Compacted", 1) };
+    lab.wait(master(lab, "broker-b").create_topic(&topic)).unwrap();
+    let sent = send(lab, "broker-b", "Compacted", "compacted", 5);
+    vm.signal(lab.pid("vm2", "broker-b"), "KILL");
+    until(LONG, "the master is held", || {
+        vm::text(&vm.exec(&["rocketmq-agent", "status"])).contains("may have the topic Compacted")
+    });
+    assert_eq!(vm.property("rocketmq-broker-b", "MainPID"), "0");
+    sent
 }

@@ -204,6 +204,11 @@ impl InstanceReport {
     pub fn is_ready(&self) -> bool {
         self.state == State::Ready
     }
+
+    /// Returns whether its process has said that it is a broker of 5.x.
+    pub fn says_5(&self) -> bool {
+        self.version.as_deref().is_some_and(|it| it.starts_with("V5"))
+    }
 }
 
 /// An operation that runs, as one agent sees it.

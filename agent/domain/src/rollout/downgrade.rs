@@ -16,7 +16,7 @@ pub struct Facts {
 pub enum Step {
     /// Set the bar, before the unit gets 4.x.
     Bar,
-    /// Lift the bar if the store has never had a timer message. Otherwise the broker waits for a person.
+    /// Lift the bar if the store shows nothing that needs 5.x. Otherwise the broker waits for a person.
     CheckStore,
     Lift,
     /// The cluster file has 5.x again. A start that waits at the bar has 4.x, so stop it before the bar goes.

@@ -36,9 +36,9 @@ findings! {
         => "它保留较新的版本，直到下一次崩溃或开机：{why}",
         "重新应用写有较新版本的集群文件。如果要放弃这些数据：在 {host} 上 `rocketmq-agent restart {instance} --now`";
     DOWNGRADE_BARRED: "unsafe-downgrade",
-        "it has ended before its turn to go back to {version}, and may have timer messages that this release never delivers",
+        "it has ended unchecked on its way back to {version}, and may have {what}, which that release cannot read",
         "apply a cluster file with the newer release again. To give those messages up, delete {path}"
-        => "它在轮到自己退回 {version} 之前就结束了，而且可能有该版本永远不会投递的定时消息",
+        => "它在退回 {version} 的途中未经检查就结束了，而且可能有该版本读不了的{what}",
         "重新应用写有较新版本的集群文件。如果要放弃这些消息，请删除 {path}";
     REPAIR_WAITS: "repair-waits" [Alarm],
         "a repair needs a restart of this slave, and its master cannot go on alone: sends‹ to {topics}› would fail for about a minute",

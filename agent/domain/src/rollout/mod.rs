@@ -55,6 +55,8 @@ pub struct Stop {
     pub pid: Option<u32>,
     /// The instance stays stopped until an operator starts it or the host boots. If false, it restarts at once.
     pub stays: bool,
+    /// It may start with 4.x without a look at its store: the process has just named no obstacle, or a person said `--now`.
+    pub may_go_back: bool,
 }
 
 /// The results for the agent's loop: what to publish, and what to stop.

@@ -2,8 +2,8 @@
 
 use super::{Goal, Reconciler};
 use crate::{
-    host::{files::FileError, presence, unprivileged},
-    rocketmq::backlog::TIMER,
+    host::unprivileged,
+    rocketmq::downgrade::of_store,
     store::{
         notes::Note,
         state::{DEADLINE, StoreError},
@@ -12,15 +12,15 @@ use crate::{
 };
 use rocketmq_agent_domain::{
     desired::{Instance, launch::Launch},
-    observed::Observed,
+    language::Text,
+    observed::{Observed, process::ProcessState},
     plan::{self, Blocked, Plan},
     rollout::{
         downgrade::{self, Facts, Step},
         finding::DOWNGRADE_BARRED,
     },
-    vocabulary::{Cause, Fact},
+    vocabulary::{Cause, Fact, InstanceName},
 };
-use std::path::Path;
 
 fn ran_5(launch: &Launch) -> Note<()> {
     Note::new(&launch.directory, "ran-5")
@@ -60,12 +60,13 @@ impl<S: Supervisor> Reconciler<S> {
         let is_waived = goal.held.as_ref().is_some_and(|it| it.document().leaves_unread());
         for instance in goal.desired.instances.iter().filter(|it| it.launch.store.is_some()) {
             let (launch, name) = (&instance.launch, &instance.launch.instance);
+            let process = observed.processes.get(name).and_then(Fact::known);
             let facts = Facts {
-                has_run_5: !instance.version.is_5() && ran_5(launch).presence().may_be_present(),
+                has_run_5: !instance.version.is_5()
+                    && (ran_5(launch).presence().may_be_present() || self.runs_5(name, process)),
                 is_barred: bar(launch).presence().may_be_present(),
                 is_waived,
             };
-            let process = observed.processes.get(name).and_then(Fact::known);
             let Some(step) = downgrade::step(instance, process, facts) else { continue };
             let obstacle = self.take(step, instance, facts).await.unwrap_or_else(|error| {
                 let (step, why) = (text!("check the downgrade", "检查降级"), text!("{error:#}", "{error:#}"));
@@ -83,14 +84,20 @@ impl<S: Supervisor> Reconciler<S> {
         let launch = &instance.launch;
         match step {
             Step::Bar => set_bar(launch)?,
-            Step::CheckStore if self.may_have_timers(launch).await? => {
+            Step::CheckStore => {
+                // First, so that the unit waits also if the look fails.
                 if !facts.is_barred {
                     set_bar(launch)?;
                 }
-                let path = launch.downgrade_bar();
-                return Ok(Some(DOWNGRADE_BARRED.with(&[("version", &instance.version), ("path", &path.display())])));
+                if let Some(what) = self.unreadable(launch).await? {
+                    let (version, bar) = (&instance.version, launch.downgrade_bar());
+                    let cause =
+                        DOWNGRADE_BARRED.with(&[("version", version), ("what", &what), ("path", &bar.display())]);
+                    return Ok(Some(cause));
+                }
+                lift(instance)?;
             }
-            Step::CheckStore | Step::Lift => lift(instance)?,
+            Step::Lift => lift(instance)?,
             Step::Cancel => {
                 self.supervisor.stop(&launch.instance).await?;
                 note_release(instance)?;
@@ -99,30 +106,18 @@ impl<S: Supervisor> Reconciler<S> {
         Ok(None)
     }
 
-    async fn may_have_timers(&self, launch: &Launch) -> anyhow::Result<bool> {
-        let Some(root) = launch.store.as_ref().map(|it| it.root.clone()) else { return Ok(false) };
-        Ok(unprivileged::beside(self.account, DEADLINE, move || may_have_timers(&root)).await??)
+    async fn unreadable(&self, launch: &Launch) -> anyhow::Result<Option<Text>> {
+        let Some(root) = launch.store.as_ref().map(|it| it.root.clone()) else { return Ok(None) };
+        Ok(unprivileged::beside(self.account, DEADLINE, move || of_store(&root)).await??)
     }
-}
 
-/// Only a running broker could tell whether its timer messages have all been delivered. A store without its tables may
-/// lie on a disk that is not mounted yet.
-fn may_have_timers(store: &Path) -> Result<bool, FileError> {
-    Ok(!presence::known(&store.join("config"))? || presence::known(&store.join("consumequeue").join(TIMER))?)
-}
-
-#[cfg(test)]
-#[allow(clippy::unwrap_used)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn only_a_store_that_is_there_proves_that_it_has_had_no_timer() {
-        let store = tempfile::tempdir().unwrap();
-        let found = ["", "config", "consumequeue/Orders", "consumequeue/rmq_sys_wheel_timer"].map(|folder| {
-            std::fs::create_dir_all(store.path().join(folder)).unwrap();
-            may_have_timers(store.path()).unwrap()
-        });
-        assert_eq!(found, [true, false, false, true]);
+    /// Returns whether a broker's process has said that it is of 5.x, and has not been cleared to go back. An older agent
+    /// may have begun the downgrade, and left no note.
+    fn runs_5(&self, name: &InstanceName, process: Option<&ProcessState>) -> bool {
+        let Some(ProcessState::Running { pid, .. }) = process else { return false };
+        let report = self.channels.report.borrow();
+        let seen = report.iter().flat_map(|it| &it.instances).find(|it| it.instance == *name && it.pid == Some(*pid));
+        seen.is_some_and(|it| it.says_5())
+            && self.channels.rollout.borrow().stop.get(name).is_none_or(|it| !it.may_go_back)
     }
 }

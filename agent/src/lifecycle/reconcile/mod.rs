@@ -319,8 +319,7 @@ impl<S: Supervisor> Reconciler<S> {
         match goal.desired.instance(name) {
             // Hold it first: if the agent dies meanwhile, the next one does not start it again.
             Some(instance) if stop.stays => self.supervisor.hold(&instance.launch).await?,
-            // Its turn has asked the process, or a person has said `--now`.
-            Some(instance) if its.is_some() => downgrades::lift(instance)?,
+            Some(instance) if its.is_some() && stop.may_go_back => downgrades::lift(instance)?,
             _ => {}
         }
         Ok(self.supervisor.stop(name).await.map(|()| false)?)

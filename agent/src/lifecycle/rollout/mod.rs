@@ -264,7 +264,8 @@ impl Task {
     fn publish(&self, goal: &Goal, turns: BTreeMap<InstanceName, Turn>) {
         let mut next = Turns { turns, holds: holds(self.record.as_ref(), &goal.order), ..Turns::default() };
         if let Some(record) = self.record.as_ref().filter(|it| it.phase == Phase::Stopping) {
-            let stop = Stop { pid: Some(record.pid), stays: record.verb == Verb::Stop };
+            let may_go_back = self.downgrades.has_cleared(&record.instance, record.pid);
+            let stop = Stop { pid: Some(record.pid), stays: record.verb == Verb::Stop, may_go_back };
             next.stop.insert(record.instance.clone(), stop);
         }
         self.orders.1.add_to(&mut next);

@@ -222,7 +222,9 @@ impl Orders {
                 ByHand::Start if *reports < 2 => drop(turns.start.insert(name)),
                 // Another master is always elected through the gate.
                 ByHand::Start | ByHand::HandOver | ByHand::Repair => {}
-                ByHand::Restart | ByHand::Stop => drop(turns.stop.insert(name, Stop { pid: *pid, stays })),
+                ByHand::Restart | ByHand::Stop => {
+                    turns.stop.insert(name, Stop { pid: *pid, stays, may_go_back: !stays });
+                }
             }
         }
     }

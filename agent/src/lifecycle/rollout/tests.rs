@@ -101,7 +101,7 @@ fn a_stop_reaches_a_process_that_started_after_the_order() {
     let _told = give(&mut orders, ByHand::Stop, &host_with(None));
     orders.look_at(&host_with(Some(8)));
     orders.add_to(&mut turns);
-    assert_eq!(Vec::from_iter(turns.stop.into_values()), [Stop { pid: Some(8), stays: true }]);
+    assert_eq!(Vec::from_iter(turns.stop.into_values()), [Stop { pid: Some(8), stays: true, may_go_back: false }]);
 }
 
 #[test]
