@@ -16,7 +16,7 @@ use crate::{
     tasks::{self, Next, Task, table},
 };
 use rocketmq_agent_domain::{
-    desired::Desired,
+    desired::{Desired, launch::Launch},
     health::{
         report::{HostReport, InstanceReport},
         turn::{Phase, Turn, Verb},
@@ -34,7 +34,7 @@ use tracing::{info, warn};
 
 /// The pause between two looks at the logs.
 const EVERY: Duration = Duration::from_secs(5);
-/// The pause between two listings of the files of a log that stands still.
+/// The pause between two looks at a log that stands still, and between two listings of its files.
 const IDLE: Duration = Duration::from_secs(30);
 /// The pause after a failure.
 const RETRY: Duration = Duration::from_secs(60);
@@ -62,6 +62,8 @@ struct Watch {
     checked: BTreeMap<u64, (Instant, Duration)>,
     /// A planned restart was near at the last look.
     was_restart_near: bool,
+    /// The last look found no new bytes, no suspect and no pass to continue.
+    is_idle: bool,
 }
 
 /// Starts the task.
@@ -90,12 +92,16 @@ impl Task for Scrub {
     async fn pass(&mut self) -> anyhow::Result<Next> {
         let Self { desired, report, book, account, restarts, watches } = self;
         let (desired, report) = (Arc::clone(&desired.borrow()), report.borrow().clone());
+        let has_operation = report.iter().any(|it| !it.operations.is_empty());
         watches.retain(|name, _| desired.instance(name).is_some());
         for seen in report.iter().flat_map(|it| &it.instances).filter(|it| !it.foreign && !hands::are_off()) {
             let (name, instance) = (&seen.instance, desired.instance(&seen.instance));
             let Some(instance) = instance.filter(|it| scrub::has_log(&it.launch)) else { continue };
-            let Some(mut scrubber) = Scrubber::new(instance, &desired, book.clone(), *account) else { continue };
             let watch = watches.entry(name.clone()).or_default();
+            if !has_operation && watch.may_rest(seen) && !has_suspect(&instance.launch) {
+                continue;
+            }
+            let Some(mut scrubber) = Scrubber::new(instance, &desired, book.clone(), *account) else { continue };
             // A broker that fails at once has a new pid at each look, or none.
             if watch.pid != seen.pid && seen.answers {
                 *watch = Watch { pid: seen.pid, ..Watch::default() };
@@ -109,7 +115,7 @@ impl Task for Scrub {
             }
             // A member with controllers can cut its log while it runs.
             if instance.launch.role != Role::Member {
-                watch.check_ahead(&scrubber, seen, report.iter().any(|it| !it.operations.is_empty())).await;
+                watch.check_ahead(&scrubber, seen, has_operation).await;
             }
             let done = watch.look(&mut scrubber, seen, desired.scrub_every, restarts).await;
             watch.failed = done.is_err().then(Instant::now);
@@ -124,7 +130,23 @@ impl Task for Scrub {
     }
 }
 
+/// Returns whether another task or host may have named a place to check.
+fn has_suspect(launch: &Launch) -> bool {
+    scrub::suspect(launch).presence().may_be_present()
+        || launch.partners.iter().any(|host| divergence::note(launch, host).presence().may_be_present())
+}
+
 impl Watch {
+    /// Returns whether the report shows no reason for a look before the next listing.
+    fn may_rest(&self, seen: &InstanceReport) -> bool {
+        self.is_idle
+            && self.pid == seen.pid
+            && seen.is_ready()
+            && seen.rollout.is_none()
+            && seen.max_offset == self.recorded
+            && self.listed.is_some_and(|at| at.elapsed() < IDLE)
+    }
+
     async fn look(
         &mut self,
         scrubber: &mut Scrubber,
@@ -132,6 +154,7 @@ impl Watch {
         every: Option<Duration>,
         restarts: &Restarts,
     ) -> anyhow::Result<()> {
+        self.is_idle = false;
         let has_grown = seen.answers && self.record(scrubber, seen).await?;
         let mut suspects = Vec::new();
         if has_grown || self.listed.is_none_or(|at| at.elapsed() >= IDLE) {
@@ -147,6 +170,7 @@ impl Watch {
         suspects.extend(differs.map(|it| it.offset).chain(record.damage.iter().take(3).map(|it| it.from)));
         let told = scrub::suspect(&launch).read().evidence();
         self.checked.retain(|_, (at, pause)| at.elapsed() < *pause + AGAIN[1]);
+        let is_calm = !has_grown && suspects.is_empty();
         for offset in suspects.into_iter().chain(told) {
             let last = self.checked.get(&offset).copied();
             if last.is_some_and(|(at, pause)| at.elapsed() < pause) {
@@ -165,9 +189,10 @@ impl Watch {
             }
         }
         match every.filter(|every| seen.answers && (record.position.is_some() || record.is_due(*every, clock::now()))) {
-            Some(every) => self.pass(scrubber, every).await,
-            None => Ok(()),
+            Some(every) => self.pass(scrubber, every).await?,
+            None => self.is_idle = is_calm,
         }
+        Ok(())
     }
 
     /// Checks the files that the next start needs while the broker still serves, so that the start reads only the last one.
@@ -193,8 +218,7 @@ impl Watch {
         {
             return Ok(false);
         }
-        let is_5 = seen.version.as_ref().is_some_and(|it| it.starts_with("V5"));
-        let mut end = if is_5 { scrubber.broker.log_end_of_5().await.ok() } else { None };
+        let mut end = if seen.says_5() { scrubber.broker.log_end_of_5().await.ok() } else { None };
         if end.is_none() {
             end = scrubber.broker.log_ends().await.ok().and_then(|ends| ends.max_offset);
         }
@@ -248,4 +272,30 @@ async fn list(scrubber: &Scrubber) -> anyhow::Result<Vec<u64>> {
         record.keep_within(&span);
     });
     noted.await.map(|()| gaps)
+}
+
+#[cfg(test)]
+#[allow(clippy::unwrap_used)]
+mod tests {
+    use super::*;
+    use rocketmq_agent_domain::health::report::State;
+
+    #[test]
+    fn a_log_rests_only_while_its_report_stays_the_same() {
+        let seen: InstanceReport = serde_json::from_value(serde_json::json!({
+            "instance": "broker-a", "role": "master", "address": "10.0.0.1:10911", "state": "ready", "answers": true,
+            "pid": 7, "reasons": [], "warnings": [], "max_offset": 900, "failures": 0, "restart_pending": false, "figures": {},
+        }))
+        .unwrap();
+        let idle = Watch { is_idle: true, pid: Some(7), recorded: Some(900), ..Watch::default() };
+        let watch = Watch { listed: Some(Instant::now()), ..idle };
+        let others = [
+            InstanceReport { max_offset: Some(901), ..seen.clone() },
+            InstanceReport { max_offset: Some(800), ..seen.clone() },
+            InstanceReport { pid: Some(8), ..seen.clone() },
+            InstanceReport { state: State::Starting, ..seen.clone() },
+        ];
+        assert!(watch.may_rest(&seen) && !others.iter().any(|it| watch.may_rest(it)));
+        assert!(!Watch { listed: Instant::now().checked_sub(IDLE), ..watch }.may_rest(&seen));
+    }
 }
