@@ -15,6 +15,8 @@ use std::{
 
 /// A route follows the end of a fence sooner than this.
 const EVERY: Duration = Duration::from_secs(15);
+/// The pause after a look that has found nothing. Two looks make a finding, within a minute.
+const AT_REST: Duration = Duration::from_secs(30);
 
 struct Look {
     at: Instant,
@@ -43,7 +45,7 @@ impl Routes {
             return Vec::new();
         }
         let look = match before {
-            Some(look) if look.at.elapsed() < EVERY => look,
+            Some(look) if look.at.elapsed() < if look.found.is_empty() { AT_REST } else { EVERY } => look,
             before => {
                 let asked = namesrvs.into_iter().map(|namesrv| async move {
                     let route =
