@@ -6,7 +6,7 @@ pub mod position;
 use crate::vocabulary::{Cause, HostName, Timestamp};
 use std::{collections::BTreeMap, time::Duration};
 
-/// Two clocks agree within this time. Another host's time comes from its report, which can be 15 s old.
+/// Two clocks agree within this time. Another host's time comes from its report, which can be 25 s old.
 pub const AGREEMENT: Duration = Duration::from_secs(45);
 
 /// This host's time, and what it can be compared with.

@@ -4,7 +4,7 @@ use super::{Point, Weight};
 use crate::health::{cluster::ClusterReport, finding};
 use std::time::Duration;
 
-/// An agent at rest renews its report every 15 s, so only a larger difference is one of the clocks.
+/// An agent at rest renews its report every 25 s, so only a larger difference is one of the clocks.
 const LIMIT: Duration = Duration::from_secs(120);
 
 /// Returns a warning if the clocks of two hosts that answer are minutes apart.

@@ -11,8 +11,8 @@ use tokio::{sync::watch, time};
 
 /// The longest pause between two passes. It is longer than that of the probe, so that a round causes only one pass.
 const TICK: Duration = Duration::from_secs(6);
-/// The same on a host that rests.
-const REST: Duration = Duration::from_secs(15);
+/// The same on a host that rests. Other agents take a report for stale after 30 s.
+const REST: Duration = Duration::from_secs(25);
 /// The pause after steps were taken, before their effect is observed.
 const AFTER_STEPS: Duration = Duration::from_millis(100);
 

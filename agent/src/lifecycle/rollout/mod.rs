@@ -59,7 +59,7 @@ const PAUSE: Duration = Duration::from_secs(1);
 const LOOK: Duration = Duration::from_secs(5);
 /// The time limit for an answer of a broker.
 const TIMEOUT: Duration = Duration::from_secs(3);
-/// The age at which an unchanged report is stale. The loop passes at least every 15 s.
+/// The age at which an unchanged report is stale. The loop passes at least every 25 s.
 const OLD: Duration = Duration::from_secs(30);
 
 /// What a roll-out should achieve, and with whom.
