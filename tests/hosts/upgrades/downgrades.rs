@@ -3,7 +3,7 @@
 use crate::{
     aged::{
         due::send_later,
-        past::{GROUP, create, master, send},
+        past::{GROUP, create, warm_up},
     },
     lab::Lab,
     members::never,
@@ -11,7 +11,7 @@ use crate::{
     real::{LONG, until, zip},
     vm::{self, DATA},
 };
-use rocketmq_agent::rocketmq::remoting::TopicConfig;
+use rocketmq_agent::rocketmq::remoting::{OutgoingMessage, SendStatus, TopicConfig};
 use std::time::Duration;
 
 /// The file leaves restarts to the operator. vm1 has the master with the timers, and a slave without any.
@@ -56,8 +56,12 @@ fn a_late_topic_holds_a_master_that_has_no_note(lab: &Lab) -> Vec<String> {
 
     let attributes = [("cleanup.policy".to_owned(), "COMPACTION".to_owned())].into();
     let topic = TopicConfig { attributes, ..TopicConfig::new("Compacted", 1) };
-    lab.wait(master(lab, "broker-b").create_topic(&topic)).unwrap();
-    let sent = send(lab, "broker-b", "Compacted", "compacted", 5);
+    let (master, sent) = (warm_up(lab, "broker-b"), Vec::from_iter((0..5).map(|number| format!("compacted-{number}"))));
+    lab.wait(master.create_topic(&topic)).unwrap();
+    for body in &sent {
+        let message = OutgoingMessage::new("Compacted", 0, body.clone()).property("KEYS", body);
+        assert_eq!(lab.wait(master.send(message)).unwrap().status, SendStatus::SendOk);
+    }
     vm.signal(lab.pid("vm2", "broker-b"), "KILL");
     until(LONG, "the master is held", || {
         vm::text(&vm.exec(&["rocketmq-agent", "status"])).contains("may have the topic Compacted")
