@@ -29,12 +29,11 @@ fn time(milliseconds: Option<i64>) -> Option<Duration> {
     unsigned(milliseconds).map(Duration::from_millis)
 }
 
-/// Returns a broker's facts, and whether it answered at all. Without the end of its log the facts are unknown: with 0
-/// instead, a broker would look empty, or its partner ahead.
-pub(super) fn own(answer: Result<RuntimeInfo, RemotingError>) -> (Fact<Runtime>, bool) {
-    let answered = is_answer(&answer);
+/// Returns a broker's facts. Without the end of its log they are unknown: with 0 instead, a broker would look empty, or its
+/// partner ahead.
+pub(super) fn own(info: RuntimeInfo) -> Fact<Runtime> {
     let end = |info: &RuntimeInfo| info.commit_log_max_offset;
-    let runtime = known_end(answer, end, |info, max_offset| Runtime {
+    known_end(Ok(info), end, |info, max_offset| Runtime {
         version: info.version.clone(),
         min_offset: unsigned(info.commit_log_min_offset),
         max_offset,
@@ -50,8 +49,7 @@ pub(super) fn own(answer: Result<RuntimeInfo, RemotingError>) -> (Fact<Runtime>,
         dispatch: unsigned(info.dispatch_behind_bytes).map(|bytes| DispatchLag { bytes, has_stalled: false }),
         earliest_message: unsigned(info.earliest_message_timestamp_ms).map(Timestamp),
         figures: figures::read(&info.raw),
-    });
-    (runtime, answered)
+    })
 }
 
 /// Returns how late a broker's timer is; `None` in the broker's first minute. The timer of a new store begins days in the

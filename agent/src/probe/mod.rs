@@ -19,6 +19,7 @@ mod round;
 mod routes;
 mod services;
 mod silence;
+mod spares;
 mod spin;
 mod statistics;
 pub mod survey;

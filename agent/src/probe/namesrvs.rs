@@ -4,7 +4,11 @@
 use super::{TIMEOUT, answers::is_answer};
 use crate::rocketmq::remoting::{Broker, Client, ClusterInfo, NameServer};
 use futures_util::future::join_all;
-use rocketmq_agent_domain::{desired::Desired, health::namesrv::lacking, vocabulary::Fact};
+use rocketmq_agent_domain::{
+    desired::{Desired, ExpectedBroker},
+    health::namesrv::lacking,
+    vocabulary::Fact,
+};
 use std::{
     collections::{BTreeMap, BTreeSet},
     net::SocketAddr,
@@ -66,6 +70,17 @@ async fn view(client: &Client, address: SocketAddr) -> (Fact<ClusterInfo>, bool)
     let answer = NameServer::new(client, address.to_string(), TIMEOUT).cluster_info().await;
     let answered = is_answer(&answer);
     (Fact::from(answer), answered)
+}
+
+/// Returns the members of a broker's group in a view, by their ids.
+pub(super) fn addresses_of(view: &Fact<ClusterInfo>, expected: &ExpectedBroker) -> Fact<BTreeMap<u64, String>> {
+    match view {
+        Fact::Known(info) => {
+            let group = info.groups.get(expected.group.as_str());
+            Fact::Known(group.map(|group| group.addresses.clone()).unwrap_or_default())
+        }
+        Fact::Unknown(why) => Fact::Unknown(why.clone()),
+    }
 }
 
 fn addresses(view: &ClusterInfo) -> BTreeSet<&str> {

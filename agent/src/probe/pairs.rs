@@ -3,7 +3,7 @@
 use super::{
     TIMEOUT,
     answers::{others, unauthorized},
-    statistics::{self, OwnAnswer, Partners, Statistics},
+    statistics::{Own, OwnAnswer, Partners},
 };
 use crate::rocketmq::remoting::{Broker, Client, HaStatus};
 use futures_util::future::join_all;
@@ -21,11 +21,7 @@ type Answer = (Fact<PartnerFacts>, Option<String>);
 
 /// Asks a broker and those that it replicates with for their offsets, slaves first. What a master receives in between
 /// then counts as lag, and a lag is never negative.
-pub(super) async fn ask(
-    members: Partners<'_>,
-    (broker, kept): (&Broker, Option<&Statistics>),
-    expected: &ExpectedBroker,
-) -> (OwnAnswer, Vec<Answer>) {
+pub(super) async fn ask(members: Partners<'_>, own: Own<'_>, expected: &ExpectedBroker) -> (OwnAnswer, Vec<Answer>) {
     let partners = || async {
         join_all(expected.partners.iter().map(|partner| async {
             let answer = members.log_ends(partner.address).await;
@@ -34,7 +30,7 @@ pub(super) async fn ask(
         }))
         .await
     };
-    let of_broker = statistics::ask(broker, kept);
+    let of_broker = own.ask();
     if expected.master().is_some() {
         let own = of_broker.await;
         (own, partners().await)

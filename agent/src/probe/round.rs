@@ -6,14 +6,14 @@ use super::{
     controllers::Controllers,
     copied::Copied,
     members,
-    namesrvs::{Namesrvs, Views},
+    namesrvs::{Namesrvs, Views, addresses_of},
     others::others_of,
     pairs,
     replication::{Replication, see_all},
     routes::Routes,
     services::{self, has_master},
     silence::{Track, is_new},
-    statistics::{LogStarts, OwnAnswer, Partners, Statistics},
+    statistics::{LastStatistics, LogStarts, Own, OwnAnswer, Partners, Statistics},
     topics::{Topics, Unreached},
     users::UserComparisons,
 };
@@ -21,7 +21,7 @@ use crate::{
     host::{clock, machine, web},
     rocketmq::{
         acl,
-        remoting::{Broker, Client, ClusterInfo, HA_HEARTBEAT, WakeUp},
+        remoting::{Broker, Client, HA_HEARTBEAT, WakeUp},
     },
     store::disk_gate,
     supervise::sockets::Sockets,
@@ -84,6 +84,7 @@ pub(super) struct Prober {
     web: Option<reqwest::Client>,
     configs: BTreeMap<InstanceName, ReadBack>,
     statistics: BTreeMap<InstanceName, Statistics>,
+    last: LastStatistics,
     starts: LogStarts,
     /// One for each member that a broker replicates with.
     replication: BTreeMap<InstanceName, Vec<Replication>>,
@@ -106,6 +107,7 @@ impl Default for Prober {
             web: web::to_agents(TIMEOUT).ok(),
             configs: BTreeMap::new(),
             statistics: BTreeMap::new(),
+            last: LastStatistics::default(),
             starts: LogStarts::default(),
             replication: BTreeMap::new(),
             tracks: BTreeMap::new(),
@@ -180,7 +182,7 @@ impl Prober {
         (services, has_master(views, &desired.cluster))
     }
 
-    /// Makes the next round read every configuration and all statistics again.
+    /// Makes the next round read every configuration again, and the statistics of every broker that is not slow.
     pub(super) fn forget_configs(&mut self) {
         self.configs.clear();
         self.statistics.clear();
@@ -301,15 +303,16 @@ impl Prober {
         let broker = Broker::new(&self.client, instance.address.to_string(), TIMEOUT);
         let connections = ha.get(&instance.launch.instance).map_or(&[][..], Vec::as_slice);
         let kept = self.statistics.get(&instance.launch.instance).filter(|it| it.fit(instance, pid));
-        let offsets = async |kept: Option<&Statistics>| {
-            let partners = Partners { client: &self.client, starts: &self.starts, calm: kept };
-            let (own, answers) = pairs::ask(partners, (&broker, kept), expected).await;
+        let offsets = async |own: Own<'_>| {
+            let partners = Partners { client: &self.client, starts: &self.starts, calm: own.kept };
+            let (own, answers) = pairs::ask(partners, own, expected).await;
             (own, answers, members::ask(partners, &broker, expected, controllers).await)
         };
-        let (mut found, (config, read)) = join(offsets(kept), self.config(&broker, instance, pid, connections)).await;
+        let own = Own { broker: &broker, kept, last: Some((&self.last, pid)) };
+        let (mut found, (config, read)) = join(offsets(own), self.config(&broker, instance, pid, connections)).await;
         // A drain counts messages from the first report that shows it.
         if found.0.is_kept && config.known().is_some_and(|it| !is_unfenced(it)) {
-            found = offsets(None).await;
+            found = offsets(Own { kept: None, last: None, ..own }).await;
         }
         let (OwnAnswer { mut runtime, answered, unauthorized, is_kept }, partners, members) = found;
         let registered = views.iter().map(|(address, view)| (*address, addresses_of(view, expected))).collect();
@@ -387,14 +390,4 @@ fn agrees(config: &BTreeMap<String, String>, expected: &ExpectedBroker) -> bool 
         && !send_fence::says_so(config)
         && expected.config.iter().all(|(key, wanted)| config.get(key) == Some(wanted) || expected.is_of_quorum(key))
         && expected.live.iter().all(|(key, wanted)| config.get(key.name()).is_none_or(|found| found == wanted))
-}
-
-fn addresses_of(view: &Fact<ClusterInfo>, expected: &ExpectedBroker) -> Fact<BTreeMap<u64, String>> {
-    match view {
-        Fact::Known(info) => {
-            let group = info.groups.get(expected.group.as_str());
-            Fact::Known(group.map(|group| group.addresses.clone()).unwrap_or_default())
-        }
-        Fact::Unknown(why) => Fact::Unknown(why.clone()),
-    }
 }

@@ -31,7 +31,7 @@ pub struct Episode {
 }
 
 /// Returns the number after a mark, for each line that has one.
-fn numbers<'t>(lines: impl Iterator<Item = &'t str>, mark: &str) -> impl Iterator<Item = f64> {
+pub(super) fn numbers<'t>(lines: impl Iterator<Item = &'t str>, mark: &str) -> impl Iterator<Item = f64> {
     lines.filter_map(move |line| {
         let rest = line.rsplit_once(mark)?.1;
         rest.split(|sign: char| !sign.is_ascii_digit() && sign != '.').next()?.parse().ok()

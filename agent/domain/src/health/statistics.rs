@@ -2,6 +2,7 @@
 //! timer wheel (`TimerWheel.getAllNum`). While nothing is amiss, the probe asks only for the end of the log in between.
 
 use super::{
+    busy::numbers,
     delays::{self, delay_levels},
     facts::{BrokerFacts, Runtime},
     in_sync::Lag,
@@ -13,8 +14,10 @@ use crate::{
 };
 use std::{collections::BTreeMap, time::Duration};
 
-/// The longest time that they are kept. With the pause between two rounds, no figure is older than a minute.
+/// How long they are kept. With the pause between two rounds, no figure is older than a minute.
 pub const KEPT: Duration = Duration::from_secs(52);
+/// The same for a slave whose log stands still. Only waiting pulls could become a finding, and it logs those itself.
+pub const KEPT_AT_REST: Duration = Duration::from_secs(300);
 /// A request that has waited this long may be the first sign of a busy broker.
 const WAIT: Duration = Duration::from_millis(100);
 /// A timer that keeps up is at most a second behind. A slave's shows its master's saved position, which it copies every
@@ -47,6 +50,12 @@ pub fn may_be_kept(expected: &ExpectedBroker, facts: &BrokerFacts) -> bool {
         && is_calm(runtime, config)
         && facts.is_connected()
         && others.all(|it| it.known().is_some_and(|it| is_near(it.max_offset)))
+}
+
+/// Returns whether the end of `watermark.log` shows that no pull waits (`BrokerController.printWaterMark`, 5.0.0-5.5.1).
+pub fn has_no_waiting_pull(watermark: &str) -> bool {
+    let samples = watermark.lines().filter(|line| line.contains("] Pull Queue Size"));
+    numbers(samples, "SlowTimeMills: ").last().is_some_and(|millis| millis < 1000.0 * WAIT.as_secs_f64())
 }
 
 /// Returns whether no figure is on its way to a finding.
@@ -82,6 +91,13 @@ mod tests {
     #[test]
     fn the_usual_lag_of_a_slaves_timer_is_calm() {
         assert!(is_calm(&Runtime { timer_behind: Some(Duration::from_secs(5)), ..Runtime::default() }, &[].into()));
+    }
+
+    #[test]
+    fn only_the_last_sample_of_the_pull_queue_shows_that_no_pull_waits() {
+        let line = |queue, wait| format!("[WATERMARK] {queue} Queue Size: 3 SlowTimeMills: {wait}\n");
+        let logs = [line("Pull", 900) + &line("Pull", 0), line("Pull", 900) + &line("Lite Pull", 0), line("Send", 0)];
+        assert_eq!(logs.map(|it| has_no_waiting_pull(&it)), [true, false, false]);
     }
 
     #[test]
