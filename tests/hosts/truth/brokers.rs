@@ -12,7 +12,9 @@ use crate::{
 use rocketmq_agent::rocketmq::remoting::{OnlineConfig, OnlineKey};
 use std::{
     io::{BufReader, Read, Write},
+    iter,
     net::TcpStream,
+    thread,
     time::{Duration, Instant},
 };
 
@@ -65,14 +67,25 @@ pub(super) fn burst(address: &str) -> usize {
     (0..5000).filter(is_busy).count()
 }
 
-/// 4.x samples its queue once a second, so the burst lasts for several.
+/// Keeps the queue filled for ten seconds, from two connections that take no pause. Returns the refusals.
+fn flood(address: &str) -> usize {
+    let began = Instant::now();
+    let bursts = || iter::from_fn(|| (began.elapsed().as_secs() < 10).then(|| burst(address))).sum::<usize>();
+    thread::scope(|scope| {
+        let other = scope.spawn(bursts);
+        bursts() + other.join().unwrap()
+    })
+}
+
+/// 4.x samples its queue once a second, so a single burst can pass unseen there.
 pub fn refused_sends_are_on_record_after_the_burst(lab: &mut Lab) {
     let (broker, key) = (warm_up(lab, GROUP), OnlineKey::WaitTimeMillsInSendQueue);
-    let (before, began, mut refusals) = (key_of(lab, "vm1", GROUP, key.name()).unwrap(), Instant::now(), 0);
+    let (before, mut refusals) = (key_of(lab, "vm1", GROUP, key.name()).unwrap(), 0);
+    let load = if lab.version.starts_with('5') { burst } else { flood };
     set(lab, key, "20");
     until(LONG, "the broker refuses sends", || {
-        refusals += burst(broker.address());
-        refusals > 0 && (lab.version.starts_with('5') || began.elapsed() > Duration::from_secs(15))
+        refusals += load(broker.address());
+        refusals > 0
     });
     println!("  {refusals} refusals: {}", lab.until_reason("vm1", GROUP, "broker-busy"));
     until(LONG, "5.x has counted all", || {
