@@ -318,7 +318,8 @@ impl Prober {
         let registered = views.iter().map(|(address, view)| (*address, addresses_of(view, expected))).collect();
         if let (Fact::Known(runtime), Some(store)) = (&mut runtime, &instance.launch.store) {
             let refuses = config.known().is_some_and(send_fence::says_so);
-            runtime.gap = refuses.then(|| disk_gate::gap(store, runtime.max_offset)).flatten();
+            let gap = |end| disk_gate::gap(store, end).or_else(|| disk_gate::cut(store, end));
+            runtime.gap = refuses.then_some(runtime.max_offset).and_then(gap);
             runtime.has_failed_disk = disk_gate::has_failed(store);
         }
         let permission = config.known().and_then(|config| config.get(PERMISSION)?.parse().ok());

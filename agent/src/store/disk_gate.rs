@@ -82,6 +82,24 @@ pub(super) fn starts(store: &StoreIdentity) -> io::Result<Vec<(u64, String)>> {
     Ok(files)
 }
 
+/// Returns where the file ends that a broker writes to, if it is cut short or missing. The log had this `end` lately.
+/// RocketMQ goes on acknowledging what it writes behind that place (seen on 5.5.0). `None` also if it is unknown.
+pub fn cut(store: &StoreIdentity, end: u64) -> Option<u64> {
+    if matches!(store.format, StoreFormat::Dledger { .. }) {
+        return None;
+    }
+    let files = starts(store).ok()?;
+    let size = files.windows(2).map(|pair| pair[1].0 - pair[0].0).min().unwrap_or_default();
+    let open = files.partition_point(|(first, _)| *first < end).saturating_sub(1);
+    files[open..].iter().find_map(|(first, name)| {
+        let file = untrusted::file(&store.commit_log.join(name)).ok()?;
+        let length = file.metadata().ok()?.len();
+        // A file that RocketMQ is creating has no length yet.
+        let is_cut = length < size.max(end.saturating_sub(*first)) && (*first < end || has_data_after(&file, 0));
+        is_cut.then_some(first + length)
+    })
+}
+
 /// Returns whether something was written after an offset. A reserved page counts as data once it has been read.
 fn has_data_after(file: &File, offset: u64) -> bool {
     let mut page = [0; 4096];
@@ -143,6 +161,23 @@ mod tests {
         assert_eq!(gap(&log, 2 * SIZE + 1), Some(2 * SIZE));
         let raft = store(dir.path(), StoreFormat::Dledger { self_id: "n0".to_owned() });
         assert_eq!(gap(&raft, SIZE + 16_000), None);
+    }
+
+    #[test]
+    fn only_the_file_that_a_broker_writes_to_counts_as_cut() {
+        let dir = tempfile::tempdir().unwrap();
+        let (log, path) = (store(dir.path(), StoreFormat::Plain), |first: u64| dir.path().join(format!("{first:020}")));
+        let shorten = |first, length| File::options().write(true).open(path(first)).unwrap().set_len(length).unwrap();
+        [(0, SIZE), (SIZE, 10_000), (2 * SIZE, 0)].iter().for_each(|(at, end)| file(dir.path(), *at, &[(0, *end)]));
+        shorten(2 * SIZE, 0);
+        assert_eq!([0, SIZE, SIZE + 10_000].map(|end| cut(&log, end)), [None; 3]);
+        shorten(SIZE, 9000);
+        assert_eq!([SIZE - 1, SIZE + 8000, SIZE + 10_000].map(|end| cut(&log, end)), [Some(SIZE + 9000); 3]);
+        file(dir.path(), 2 * SIZE, &[(0, 100)]);
+        assert_eq!(cut(&log, 2 * SIZE + 100), None, "the scrub repairs a sealed file in place");
+        file(dir.path(), SIZE, &[(0, SIZE)]);
+        fs::remove_file(path(2 * SIZE)).unwrap();
+        assert_eq!(cut(&log, 2 * SIZE + 100), Some(2 * SIZE));
     }
 
     #[test]

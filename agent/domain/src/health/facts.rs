@@ -179,7 +179,7 @@ pub struct Runtime {
     pub min_offset: Option<u64>,
     /// End of the commit log.
     pub max_offset: u64,
-    /// The offset at which the commit log lacks acknowledged messages. The agent looks for it only while sends are held
+    /// The offset at which the commit log lacks acknowledged messages. The probe looks for it only while sends are held
     /// back.
     pub gap: Option<u64>,
     /// Store time of the oldest message.

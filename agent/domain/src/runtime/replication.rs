@@ -86,7 +86,9 @@ impl Replication {
         let mut shared_for = self.shared.lasts(facts.now);
         while let Some(step) = next(running, self.wanted, slaves, std::mem::replace(&mut shared_for, Duration::ZERO)) {
             if step == Step::WaitFor(1) {
-                let Some(note) = note(running) else { break };
+                // A log with a gap would lose what it alone has acknowledged.
+                let is_whole = facts.broker.runtime.known().is_some_and(|own| own.gap.is_none());
+                let Some(note) = note(running).filter(|_| is_whole) else { break };
                 actions.push(note);
             }
             actions.push(Action::Replicate(step));

@@ -19,7 +19,7 @@ use crate::{
         backlog,
         remoting::{Broker, OnlineKey},
     },
-    store::{alone, branches},
+    store::{alone, branches, disk_gate},
     tasks::Next,
 };
 use rocketmq_agent_domain::{
@@ -27,14 +27,14 @@ use rocketmq_agent_domain::{
     health::{
         acks::Acks,
         durability::{self, Alone, Step},
-        facts::BrokerFacts,
+        facts::{BrokerFacts, Runtime},
         fence::Process,
         sync_policy::may_be_cut_off,
     },
     runtime::{Action, Config, Facts, Memory, needs_hosts, plan},
-    vocabulary::{Fact, Timestamp},
+    vocabulary::{Fact, Role, Timestamp},
 };
-use std::{collections::BTreeMap, time::Instant};
+use std::{borrow::Cow, collections::BTreeMap, time::Instant};
 use tokio::sync::watch;
 use tracing::{info, warn};
 
@@ -111,6 +111,7 @@ impl Fencer {
             return Ok(());
         };
         let Signals { controllers: News { is_unheard, .. }, acks, .. } = *self.signals.borrow();
+        let broker = &*with_cut(jvm, instance, broker);
         let expected = &mut expected.clone();
         expected.spare(&jvm.inputs.turns.borrow().shutdowns);
         jvm.inputs.turns.borrow().leaving_slaves.get(&jvm.name).into_iter().for_each(|hosts| expected.spare(hosts));
@@ -234,6 +235,16 @@ impl Fencer {
         }
         self.writer.set(broker, config, keys).await
     }
+}
+
+/// Adds the gap of a master whose open file is cut. That stalls its slave at once, so the probe's last round may be too
+/// old for the decision to go on alone.
+fn with_cut<'f>(jvm: &Jvm, instance: &Instance, facts: &'f BrokerFacts) -> Cow<'f, BrokerFacts> {
+    let store = instance.launch.store.as_ref().filter(|_| !jvm.is_reported(|it| it.foreign || it.role != Role::Master));
+    let cut = store.zip(facts.runtime.known()).and_then(|(store, runtime)| {
+        Some(Runtime { gap: Some(disk_gate::cut(store, runtime.max_offset)?), ..runtime.clone() })
+    });
+    cut.map_or(Cow::Borrowed(facts), |it| Cow::Owned(BrokerFacts { runtime: Fact::Known(it), ..facts.clone() }))
 }
 
 /// A key that a broker does not take waits for a restart, and a missing registration has its own finding.

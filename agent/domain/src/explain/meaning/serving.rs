@@ -141,9 +141,9 @@ meanings! {
         "Until they agree, no master can be elected." => "在此期间不能选出主节点。",
         "Wait some seconds. If it stays, check whether they reach each other: `rocketmq-agent doctor reach`." => "几秒后会过去；如果没有，查看它们能否互相连通：`rocketmq-agent doctor reach`。";
     "log-gap":
-        "The commit log lacks messages that RocketMQ acknowledged while its disk was full." => "commit log 缺少磁盘满时 RocketMQ 已确认的消息。",
+        "The commit log lacks messages that RocketMQ could not write to a full disk or a cut file." => "commit log 缺少一些消息：RocketMQ 没能把它们写入已满的磁盘或被截短的文件。",
         "The next start drops everything behind the gap, so the agent keeps the broker fenced: it accepts no sends." => "现在接收的消息会在缺口之后，下次启动时被丢弃：agent 继续不让它接收发送。",
-        "Free space, then run `rocketmq-agent restart INSTANCE --now`. The log then ends before the gap, and the broker accepts messages again." => "腾出空间，然后执行 `rocketmq-agent restart INSTANCE --now`：之后日志到缺口之前为止，它会重新接收消息。";
+        "Free space if the disk is full, then run `rocketmq-agent restart INSTANCE --now`. The log then ends before the gap, and the broker accepts messages again." => "如果磁盘已满，请腾出空间；然后执行 `rocketmq-agent restart INSTANCE --now`：之后日志到缺口之前为止，它会重新接收消息。";
     "master-unreachable":
         "The slave's master does not answer." => "从节点的主节点没有回答。",
         "The group receives no new messages. Consumers can still read from the slave if slaveReadEnable is on." => "这个组不再有新消息；slaveReadEnable 打开时，仍可从从节点读取它的消息。",

@@ -258,10 +258,10 @@ findings! {
         => "它不接收消息：磁盘满时 agent 不让它接收发送，因为 RocketMQ 在 broker 启动后的第一分钟会确认它写不下的消息",
         "在它的磁盘上腾出空间；之后 agent 会让它重新接收消息，不用重启";
     LOG_GAP: "log-gap" [NoSends, Risk],
-        "its commit log has a gap at offset {offset}, where RocketMQ acknowledged messages that it could not write to a full disk; the agent fences it, because the next start drops everything behind the gap",
-        "free space on its disk, then restart it: `rocketmq-agent restart INSTANCE --now`"
-        => "它的 commit log 在偏移 {offset} 处有缺口：磁盘满时 RocketMQ 确认了它写不下的消息；它不接收消息，因为下次启动会丢弃缺口之后的一切",
-        "在它的磁盘上腾出空间，然后重启它：`rocketmq-agent restart INSTANCE --now`";
+        "its commit log has a gap at offset {offset}, where RocketMQ could not write its messages, because the disk was full or the file is cut; the agent fences it, because the next start drops everything behind the gap",
+        "free space if its disk is full, then restart it: `rocketmq-agent restart INSTANCE --now`"
+        => "它的 commit log 在偏移 {offset} 处有缺口：因为磁盘已满或文件被截短，RocketMQ 没能写入消息；它不接收消息，因为下次启动会丢弃缺口之后的一切",
+        "如果它的磁盘已满，请腾出空间；然后重启它：`rocketmq-agent restart INSTANCE --now`";
     DISK_DELETES: "disk-deletes" [Risk, Alarm],
         "its disk is {percent} % full, so RocketMQ deletes its oldest messages before they expire, also unread ones",
         "free space on it, or lower fileReservedTime so that messages expire sooner"

@@ -210,6 +210,17 @@ async fn a_master_waits_for_its_disk_and_is_noted_while_it_acknowledges_alone() 
 }
 
 #[tokio::test]
+async fn a_master_whose_open_file_is_cut_refuses_sends_and_never_goes_on_alone() {
+    let mut host = Host::in_sync().await;
+    let log = &host.master().launch.store.as_ref().unwrap().commit_log;
+    fs::create_dir_all(log).unwrap();
+    fs::write(log.join(format!("{:020}", 0)), [7; 100]).unwrap();
+    host.has_slave = false;
+    let fence = "brokerPermission=4 startAcceptSendRequestTimeStamp=4102444800000";
+    assert_eq!(host.after(30).await, [fence, "flushDiskType=SYNC_FLUSH"]);
+}
+
+#[tokio::test]
 async fn a_master_that_started_without_the_marker_is_never_switched() {
     let mut host = Host::new().await;
     host.set("rocketmqAgentStartedWith=\nflushDiskType=ASYNC_FLUSH");
