@@ -39,6 +39,7 @@ pub fn suites() -> Vec<Suite<Lab>> {
             deletions::a_refilled_topic_fails_no_send_and_is_no_loss,
             deletions::a_young_topic_with_batch_queues_fails_no_send,
             switchovers::a_switchover_shows_its_steps_and_keeps_the_last_changes,
+            switchovers::a_deleted_topic_stays_away_if_the_heir_must_fetch_the_last_message,
             deletions::counts_know_a_19th_delay_level_and_dead_letters,
         ),
         suite!(

@@ -12,9 +12,14 @@ use crate::{
     real::{LONG, poll, until},
     truth::application::Application,
 };
-use rocketmq_agent::rocketmq::remoting::{Broker, Perm, ResponseCode, TOOLS_CONSUMER_GROUP, TopicConfig};
+use rocketmq_agent::rocketmq::remoting::{
+    Broker, OutgoingMessage, Perm, ResponseCode, TOOLS_CONSUMER_GROUP, TopicConfig,
+};
 use rocketmq_agent_domain::health::fence::Fence;
-use std::time::{Duration, Instant};
+use std::{
+    fs,
+    time::{Duration, Instant},
+};
 
 /// A drain takes 35 s or more. A slave copies its master's tables once a minute.
 const LAST_SECONDS: Duration = Duration::from_secs(30);
@@ -75,6 +80,11 @@ impl Changes {
 
 /// Switches the master over, and makes changes in the last seconds of its drain. Returns the command's screen.
 pub fn switch_over(lab: &Lab, changes: &Changes) -> String {
+    switch_over_with(lab, changes, || {})
+}
+
+/// The same, with `meanwhile` between the changes and the end of the command.
+fn switch_over_with(lab: &Lab, changes: &Changes, meanwhile: impl FnOnce()) -> String {
     let (host, old, heir) = (lab.master_of(GROUP), master(lab, GROUP), slave_host(lab));
     let line = format!("rocketmq-agent group switchover {GROUP} --yes > /root/screen 2>&1");
     let mut command = lab.vms[0].begin(&["sh", "-c", &line]);
@@ -82,6 +92,7 @@ pub fn switch_over(lab: &Lab, changes: &Changes) -> String {
     let began = Instant::now();
     until(LONG, "the drain is about to end", || began.elapsed() >= LAST_SECONDS);
     changes.make(lab, &old);
+    meanwhile();
     let (status, screen) = (command.wait().unwrap(), lab.vms[0].read("root/screen"));
     println!("{screen}");
     assert!(status.success());
@@ -100,6 +111,29 @@ pub fn a_switchover_shows_its_steps_and_keeps_the_last_changes(lab: &mut Lab) {
     let status = ok(&lab.vms[0], "status");
     assert!(status.contains("cluster rebalance"), "{status}");
     day.end(lab);
+}
+
+/// A master of 5.x stores its open transactions once more while it stops, and the heir may miss them. Here the master
+/// stops late instead, and gets a message after its heir has ended.
+pub fn a_deleted_topic_stays_away_if_the_heir_must_fetch_the_last_message(lab: &mut Lab) {
+    let changes = Changes("Fetched".to_owned());
+    changes.prepare(lab);
+    let (vm, old, unit) = (lab.host(lab.master_of(GROUP)), master(lab, GROUP), format!("rocketmq-{GROUP}.service"));
+    let (heir, folder) = (slave_host(lab), format!("etc/systemd/system/{unit}.d"));
+    let pid = lab.pid(heir, GROUP);
+    fs::create_dir_all(vm.path(&folder)).unwrap();
+    let waits = "[Service]\nExecStop=/bin/sh -c 'until [ -e /var/lib/rocketmq/may-stop ]; do sleep 1; done'\n";
+    vm.write(&format!("{folder}/late.conf"), waits);
+    vm.ok(&["systemctl", "daemon-reload"]);
+    switch_over_with(lab, &changes, || {
+        until(LONG, "the heir has ended", || lab.host(heir).property(&unit, "MainPID") != pid.to_string());
+        lab.wait(old.send(OutgoingMessage::new(changes.name("Read"), 0, "last".to_owned()))).unwrap();
+        vm.ok(&["touch", "/var/lib/rocketmq/may-stop"]);
+    });
+    fs::remove_dir_all(vm.path(&folder)).unwrap();
+    vm.ok(&["systemctl", "daemon-reload"]);
+    assert_eq!(lab.wait(master(lab, GROUP).max_offset(&changes.name("Read"), 0)).unwrap(), 21);
+    changes.have_stayed(lab);
 }
 
 /// The first consumer ends without acknowledgements, so the broker hands its messages out again after a minute.

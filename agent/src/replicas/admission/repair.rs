@@ -8,12 +8,14 @@ use crate::{
     store::{
         commit_log::{self, Filled, LogError, PIECE, boundary, fill},
         copies, delivered, divergence, elected, master_tables,
+        queues::Inheritance,
     },
 };
 use rocketmq_agent_domain::{
     admission::{
         Member, Pending, SetAside,
         branch::Part,
+        queues::are_plain,
         rewind::QueueForks,
         start::{Answer, Peer, Repair},
     },
@@ -113,6 +115,7 @@ impl Seeker<'_> {
                 master_tables::forget(self.launch)?;
                 copies::keep_edited(self.launch, account)?;
                 info!(instance = %name, "{name}: takes the topics, consumer groups and offsets of its former master");
+                self.note_inheritance().await?;
             }
             anyhow::Ok(())
         };
@@ -122,6 +125,16 @@ impl Seeker<'_> {
         if let Err(error) = async { anyhow::Ok(master.delivered().await?.carry_to(store, account)?) }.await {
             warn!(instance = %name, "{name} may deliver the messages of the last minute again: {error:#}");
         }
+    }
+
+    /// Notes which topics have queues, if the broker will recover its log.
+    async fn note_inheritance(&self) -> anyhow::Result<()> {
+        let (store, broker) = (self.store.clone(), self.facts.instance.broker.as_ref());
+        if broker.is_some_and(|it| are_plain(&it.config)) && self.in_store(|it| presence::known(&it.abort()))?? {
+            let inheritance = self.log.with(move |files| Inheritance::of(&store.root, files.end()?)).await?;
+            Inheritance::note(self.launch).write(&inheritance)?;
+        }
+        Ok(())
     }
 
     /// Gives the new store of an elected member its master's tables. It may be elected before its broker has copied them.

@@ -2,11 +2,13 @@
 //! everything here as the store's account.
 
 pub mod census;
+mod inheritance;
 mod replacement;
 #[cfg(test)]
 #[allow(clippy::unwrap_used)]
 mod tests;
 
+pub use inheritance::Inheritance;
 pub use replacement::Replacement;
 
 use super::{

@@ -81,3 +81,12 @@ proptest! {
         prop_assert_eq!(&found["T"][&0].offsets, &(before(from)..before(from + length)));
     }
 }
+
+#[test]
+fn a_topic_counts_as_rebuilt_only_if_it_had_no_queue_and_has_no_new_message() {
+    let (before, after) = (tempdir().unwrap(), store(0, &[1, 2]));
+    fs::create_dir_all(before.path().join("consumequeue/T")).unwrap();
+    let rebuilt = |at: &TempDir, end| Inheritance::of(at.path(), end).unwrap().rebuilt(after.path()).unwrap();
+    assert_eq!(rebuilt(&before, 300), ["T"]);
+    assert!(rebuilt(&before, 200).is_empty() && rebuilt(&after, 300).is_empty());
+}
