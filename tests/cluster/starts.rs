@@ -39,7 +39,9 @@ pub fn until_told(lab: &Lab, id: &str) -> String {
     for (place, read) in places {
         poll(LONG, &format!("{place} says what {id} says"), || {
             let (said, text) = (reason(), read());
-            if text.contains(&said) { Ok(()) } else { Err(format!("{said:?} in\n{text}")) }
+            // The log has a finding once, with the numbers of that moment.
+            let words = |it: &str| it.replace(|sign: char| place == "the log" && sign.is_ascii_digit(), "");
+            if words(&text).contains(&words(&said)) { Ok(()) } else { Err(format!("{said:?} in\n{text}")) }
         });
     }
     reason()
