@@ -113,8 +113,8 @@ pub fn a_switchover_shows_its_steps_and_keeps_the_last_changes(lab: &mut Lab) {
     day.end(lab);
 }
 
-/// A master of 5.x stores its open transactions once more while it stops, and the heir may miss them. Here the master
-/// stops late instead, and gets a message after its heir has ended.
+/// A master of 5.x can write while it stops, and the heir may miss those messages. To make that certain, the master
+/// stops late here, and gets a message after its heir has ended.
 pub fn a_deleted_topic_stays_away_if_the_heir_must_fetch_the_last_message(lab: &mut Lab) {
     let changes = Changes("Fetched".to_owned());
     changes.prepare(lab);
