@@ -3,7 +3,7 @@
 
 use super::{finding, itinerary, moves::promotion_runs};
 use crate::{
-    admission::finding::{COMPARING, PROMOTED, WAITS_FOR_NEW_MASTER, WAITS_FOR_OLD_MASTER},
+    admission::finding::{COMPARING, PROMOTED, TAIL_REPAIR, WAITS_FOR_NEW_MASTER, WAITS_FOR_OLD_MASTER},
     health::{self, cluster::ClusterReport, finding::*, report::InstanceReport, turn::Phase},
     language::Text,
     messages::{Effect, Finding},
@@ -19,7 +19,7 @@ const MARGIN: Duration = Duration::from_secs(20);
 const USUAL: Duration = Duration::from_secs(20);
 
 /// What a member shows while it or its partner restarts, beside the states and echoes.
-const SYMPTOMS: [Finding; 19] = [
+const SYMPTOMS: [Finding; 20] = [
     COMPARING,
     CONFIG_DIFFERS,
     CONFIG_UNKNOWN,
@@ -34,6 +34,7 @@ const SYMPTOMS: [Finding; 19] = [
     RESTART_FENCE,
     SENDS_HELD,
     STOPPING,
+    TAIL_REPAIR,
     TWO_CLAIMANTS,
     UNVERIFIED,
     WAITS_FOR_NEW_MASTER,

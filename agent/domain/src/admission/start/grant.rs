@@ -132,7 +132,10 @@ impl Attempt<'_> {
         };
         let is_seamless = order.is_none() && !clean.is_empty() && all.iter().all(is_proven);
         let consumers = order.map_or(Consumers::Stay, Consumers::GoBack);
-        Ok(Grant { consumers, unheard, end: Some(own.end), is_seamless, ..grant })
+        // What an heir fetches from a closed master was not lost.
+        let is_tail = is_seamless && matches!(grant.grounds, Grounds::Repaired { .. });
+        let grounds = if is_tail { Grounds::Compared } else { grant.grounds };
+        Ok(Grant { grounds, consumers, unheard, end: Some(own.end), is_seamless, ..grant })
     }
 
     /// Returns whether a log lacks messages that were on its disk, and that no person has given up.
