@@ -1,9 +1,10 @@
 //! Notes which queues a running broker has, so that its slave can tell a deleted topic from lost files.
+//! It also keeps a master's next start from bringing deleted messages back.
 
 use crate::{
     converge::{Goal, Jvm, ProcessTask, TIMEOUT},
     host::unprivileged,
-    rocketmq::remoting::{Broker, RemotingError},
+    rocketmq::remoting::{Broker, OutgoingMessage, RemotingError},
     store::{commit_log::LogError, queues::census, state::StoreError},
     tasks::Next,
 };
@@ -11,14 +12,20 @@ use anyhow::Context;
 use rocketmq_agent_domain::{
     admission::census::{Census, Queues},
     desired::Instance,
+    health::fence::Fence,
+    vocabulary::{Role, chain},
 };
 use std::{path::Path, time::Duration};
+use tracing::warn;
 
 /// The time limit for a walk over all queues.
 const LONGEST_WALK: Duration = Duration::from_secs(120);
 
 /// A slave warns of what two comparisons in a row find. They are 10 s apart at least, and the second needs the new count.
 const EVERY: Duration = Duration::from_secs(7);
+
+/// The pause for a master that is about to stop. No later count can prove a deletion.
+const BEFORE_STOP: Duration = Duration::from_millis(500);
 
 #[derive(Default)]
 pub(in crate::converge) struct QueueCensus {
@@ -39,7 +46,8 @@ impl ProcessTask for QueueCensus {
             count(jvm, instance, &store.root).await?;
             self.fingerprint = fingerprint;
         }
-        Ok(Next::After(EVERY))
+        let stops = jvm.is_reported(|it| it.fences.contains(&Fence::Restart));
+        Ok(Next::After(if stops { BEFORE_STOP } else { EVERY }))
     }
 }
 
@@ -52,11 +60,14 @@ async fn count(jvm: &Jvm, instance: &Instance, store: &Path) -> anyhow::Result<(
     };
     // The end is asked for last. It then lies behind all origins, and shows that the process still runs.
     let broker = jvm.broker(instance, TIMEOUT);
+    let mut deleted_by = None;
     let next = match before {
         Some(mut same) if same.process == process => {
             let mut topics = read(jvm, store, census::counts).await?;
             keep_open_queues(&broker, &same, &mut topics).await?;
-            same.renew(topics, end(&broker).await?);
+            let end = end(&broker).await?;
+            deleted_by = (!same.missing_in(&topics).is_empty()).then_some(end);
+            same.renew(topics, end);
             same
         }
         before => {
@@ -67,7 +78,23 @@ async fn count(jvm: &Jvm, instance: &Instance, store: &Path) -> anyhow::Result<(
             Census::begin(before.as_ref(), process, &found.await?, end(&broker).await?)
         }
     };
-    Ok(note.write(&next)?)
+    note.write(&next)?;
+    if let Some(end) = deleted_by.filter(|_| jvm.is_reported(|it| it.role == Role::Master && !it.foreign))
+        && read(jvm, store, census::reach).await? < end
+    {
+        cover_deleted(jvm, &broker, instance).await;
+    }
+    Ok(())
+}
+
+/// Each start builds queues for the messages behind the last one that has a queue (`DefaultMessageStore.start` of 4.x,
+/// `CommitLog.recoverNormally` of 5.5.0). So a message follows the deleted ones, in the topic that has the broker's name.
+async fn cover_deleted(jvm: &Jvm, master: &Broker, instance: &Instance) {
+    let (name, Some(expected)) = (&jvm.name, &instance.broker) else { return };
+    let body = "rocketmq-agent: this message keeps deleted messages from coming back at the next start";
+    if let Err(error) = master.send(OutgoingMessage::new(expected.group.as_str(), 0, body)).await {
+        warn!(instance = %name, "{name} may bring the messages of a deleted topic back at its next start: {}", chain(&error));
+    }
 }
 
 /// Goes on counting the queues that the broker still has in memory: somebody has removed only their files.

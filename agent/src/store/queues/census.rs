@@ -53,3 +53,16 @@ pub fn origins(store: &Path, topic: &str) -> Result<Origins, LogError> {
         |queue| Ok((queue, Queue::open(store, topic, queue)?.entry(0)?.message().map_or(0, |place| place.start)));
     ids(store, topic)?.into_iter().map(origin).collect()
 }
+
+/// Returns where the last message ends that has a queue.
+pub fn reach(store: &Path) -> Result<u64, LogError> {
+    let mut reach = 0;
+    for (topic, ids) in counts(store)? {
+        for id in ids {
+            let mut queue = Queue::open(store, &topic, id)?;
+            let last = queue.offset_at(queue.start(), u64::MAX)?.saturating_sub(1);
+            reach = reach.max(queue.entry(last)?.message().map_or(0, |place| place.end));
+        }
+    }
+    Ok(reach)
+}
