@@ -39,6 +39,7 @@ pub fn suites() -> Vec<Suite<Lab>> {
             deletions::a_refilled_topic_fails_no_send_and_is_no_loss,
             deletions::a_young_topic_with_batch_queues_fails_no_send,
             switchovers::a_switchover_shows_its_steps_and_keeps_the_last_changes,
+            switchovers::deleted_messages_stay_away_if_they_end_the_log,
             switchovers::a_deleted_topic_stays_away_if_the_heir_must_fetch_the_last_message,
             deletions::counts_know_a_19th_delay_level_and_dead_letters,
         ),
@@ -47,6 +48,8 @@ pub fn suites() -> Vec<Suite<Lab>> {
             readme("4.9.4"),
             deletions::a_deleted_topic_restarts_nothing,
             deletions::a_group_deleted_without_its_offsets_is_shown_as_deleted,
+            switchovers::deleted_messages_stay_away_if_they_end_the_log,
+            switchovers::a_deleted_topic_stays_away_if_the_heir_must_fetch_the_last_message,
         ),
         Suite {
             name: "admin-witness",

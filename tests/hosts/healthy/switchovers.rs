@@ -5,7 +5,7 @@ use super::{
     deletions::{add_reader, fill},
 };
 use crate::{
-    aged::past::{GROUP, master, slave_host},
+    aged::past::{GROUP, master, send, slave_host},
     lab::Lab,
     members::never,
     operations::ok,
@@ -36,10 +36,10 @@ impl Changes {
         format!("{what}{}", self.0)
     }
 
-    /// Creates them, and waits until the slave has them.
+    /// Creates them, and waits until the slave has them. The log ends with the messages that are to be deleted.
     pub fn prepare(&self, lab: &Lab) {
         let read = self.name("Read");
-        for topic in ["Read", "Deleted", "Closed"] {
+        for topic in ["Read", "Closed", "Deleted", "Emptied"] {
             fill(lab, &self.name(topic), "kept", 20);
         }
         lab.wait(master(lab, GROUP).create_topic(&TopicConfig::new(self.name("Shrunk"), 8))).unwrap();
@@ -57,9 +57,9 @@ impl Changes {
 
     /// Sends the requests of `mqadmin`, whose JVM would take longer than the last seconds.
     pub fn make(&self, lab: &Lab, broker: &Broker) {
-        lab.wait(broker.delete_queues(&self.name("Deleted"))).unwrap();
+        ["Deleted", "Emptied"].iter().for_each(|topic| lab.wait(broker.delete_queues(&self.name(topic))).unwrap());
         let closed = TopicConfig { perm: Perm(4), ..TopicConfig::new(self.name("Closed"), 1) };
-        for topic in [closed, TopicConfig::new(self.name("Shrunk"), 2)] {
+        for topic in [closed, TopicConfig::new(self.name("Shrunk"), 2), TopicConfig::new(self.name("Emptied"), 1)] {
             lab.wait(broker.create_topic(&topic)).unwrap();
         }
         lab.wait(broker.delete_group(&self.name("Leaver"))).unwrap();
@@ -74,7 +74,8 @@ impl Changes {
         let offsets = ["Leaver", "Rewound"].map(|it| self.offset(lab, &broker, it));
         let has_leaver = groups.contains_key(&self.name("Leaver"));
         assert_eq!((found, offsets, has_leaver), ([None, Some((4, 1)), Some((6, 2))], [None, Some(3)], false));
-        assert_eq!(lab.wait(broker.max_offset(&self.name("Deleted"), 0)).unwrap(), 0, "its messages are back");
+        let messages = ["Deleted", "Emptied"].map(|it| lab.wait(broker.max_offset(&self.name(it), 0)).unwrap());
+        assert_eq!(messages, [0, 0], "deleted messages are back");
     }
 }
 
@@ -113,6 +114,14 @@ pub fn a_switchover_shows_its_steps_and_keeps_the_last_changes(lab: &mut Lab) {
     day.end(lab);
 }
 
+/// A start builds queues for all messages behind the last one that has a queue.
+pub fn deleted_messages_stay_away_if_they_end_the_log(lab: &mut Lab) {
+    let changes = Changes("Last".to_owned());
+    changes.prepare(lab);
+    switch_over(lab, &changes);
+    changes.have_stayed(lab);
+}
+
 /// A master of 5.x can write while it stops, and the heir may miss those messages. To make that certain, the master
 /// stops late here, and gets a message after its heir has ended.
 pub fn a_deleted_topic_stays_away_if_the_heir_must_fetch_the_last_message(lab: &mut Lab) {
@@ -125,15 +134,18 @@ pub fn a_deleted_topic_stays_away_if_the_heir_must_fetch_the_last_message(lab: &
     let waits = "[Service]\nExecStop=/bin/sh -c 'until [ -e /var/lib/rocketmq/may-stop ]; do sleep 1; done'\n";
     vm.write(&format!("{folder}/late.conf"), waits);
     vm.ok(&["systemctl", "daemon-reload"]);
-    switch_over_with(lab, &changes, || {
+    let screen = switch_over_with(lab, &changes, || {
         until(LONG, "the heir has ended", || lab.host(heir).property(&unit, "MainPID") != pid.to_string());
         lab.wait(old.send(OutgoingMessage::new(changes.name("Read"), 0, "last".to_owned()))).unwrap();
         vm.ok(&["touch", "/var/lib/rocketmq/may-stop"]);
     });
     fs::remove_dir_all(vm.path(&folder)).unwrap();
     vm.ok(&["systemctl", "daemon-reload"]);
-    assert_eq!(lab.wait(master(lab, GROUP).max_offset(&changes.name("Read"), 0)).unwrap(), 21);
     changes.have_stayed(lab);
+    let next = send(lab, GROUP, &changes.name("Read"), "next", 1);
+    lab.receive_all(&changes.name("Read"), "TailReader", &[next, vec!["last".to_owned()]].concat());
+    let warnings = lab.instance(heir, GROUP).unwrap().warnings;
+    assert!(!screen.contains("waiting:") && !warnings.iter().any(|it| it.id == "tail-repaired"), "{warnings:?}");
 }
 
 /// The first consumer ends without acknowledgements, so the broker hands its messages out again after a minute.

@@ -23,6 +23,11 @@ pub fn are_plain(config: &BTreeMap<String, String>) -> bool {
     !has("storeType", "RocksDB") && !has("rocksdbCQDoubleWriteEnable", "true") && !has("enableConsumeQueueExt", "true")
 }
 
+/// Returns whether such a broker also keeps nothing else about a message in RocksDB, such as an open transaction.
+pub fn has_only_files(config: &BTreeMap<String, String>) -> bool {
+    are_plain(config) && !config.iter().any(|(key, value)| key.ends_with("RocksDBEnable") && value == "true")
+}
+
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Entry {
     /// The place of a message in the log.

@@ -139,9 +139,6 @@ pub fn is_of_users<'n>(topic: &str, cluster: &str, mut brokers: impl Iterator<It
         && !brokers.any(|broker| broker == topic)
 }
 
-/// The first release that is known to delete only the topic that it is asked to.
-pub const DELETES_ONE: (u32, u32, u32) = (5, 1, 4);
-
 /// Consumer groups that every broker has (`MixAll`, `SubscriptionGroupManager.init` of 4.7.0-5.5.0).
 const GROUPS_OF_ROCKETMQ: [&str; 3] = ["FILTERSRV_CONSUMER", "SELF_TEST_C_GROUP", "TOOLS_CONSUMER"];
 

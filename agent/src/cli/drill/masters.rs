@@ -13,15 +13,13 @@ use crate::{
     },
 };
 use anyhow::Context;
-use rocketmq_agent_domain::{
-    desired::namesrv_addresses,
-    placement::BrokerSeat,
-    rocketmq::topics::{DELETES_ONE, DrillTopic},
-};
+use rocketmq_agent_domain::{desired::namesrv_addresses, placement::BrokerSeat, rocketmq::topics::DrillTopic};
 use std::{collections::BTreeSet, time::Duration};
 
 /// The time limit of a send, as in a RocketMQ client (`sendMsgTimeout`).
 const TIMEOUT: Duration = Duration::from_secs(3);
+/// The first release that is known to delete only the topic that it is asked to.
+const DELETES_ONE: (u32, u32, u32) = (5, 1, 4);
 /// The topic of an older drill is a leftover. A younger one may be another operator's.
 const LEFT_OVER: Duration = Duration::from_secs(24 * 3600);
 

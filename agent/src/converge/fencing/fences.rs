@@ -12,7 +12,6 @@ use crate::{
     store::{
         disk_gate,
         mark::{self, promotion},
-        queues::Inheritance,
         rewind,
     },
 };
@@ -67,7 +66,7 @@ pub(in crate::converge) fn facts(
         is_new: new_masters::is_fenced(instance),
         is_disk_full: send_fence::is_due(instance, disk_gate::used(instance), refuses),
         is_promoted,
-        is_seamless: is_promoted && mark::is_seamless(launch) && !Inheritance::note(launch).presence().may_be_present(),
+        is_seamless: is_promoted && mark::is_seamless(launch),
         is_unverified: rewind::is_pending(launch),
     }
 }

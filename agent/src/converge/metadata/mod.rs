@@ -1,12 +1,10 @@
-//! Creates the topics, consumer groups and users that this host's brokers lack. `handover` and `rebuilt_queues` delete,
-//! but only what a master has deleted before.
+//! Creates the topics, consumer groups and users that this host's brokers lack. Only `handover` deletes, and only on a slave.
 
 mod declared;
 pub(super) mod former_masters;
 pub(super) mod handover;
 pub mod new_masters;
 pub(super) mod outdated_topics;
-mod rebuilt_queues;
 pub(super) mod standby;
 
 use super::{Goal, Jvm, ProcessTask};

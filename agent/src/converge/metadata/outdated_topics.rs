@@ -1,6 +1,6 @@
 //! Gives a new master the topics and queues whose messages its table hides. `admission::outdated_topics` has the rule.
 
-use super::{TIMEOUT, rebuilt_queues};
+use super::TIMEOUT;
 use crate::{
     converge::{Goal, Jvm, ProcessTask},
     host::{clock, unprivileged},
@@ -13,7 +13,7 @@ use crate::{
     store::{
         commit_log::{Files, LocalLog, LogError},
         first_topics,
-        queues::{self, Inheritance, Queue},
+        queues::{self, Queue},
     },
     tasks::Next,
 };
@@ -53,17 +53,11 @@ impl ProcessTask for HiddenTopics {
             (self.is_done, is_current) = (false, self.followed.replace(clock::now()).is_none());
         } else if !self.is_done && jvm.is_reported(|it| it.role == Role::Master && it.answers) {
             restore(jvm, &goal.desired, instance, store, self.followed).await?;
-            rebuilt_queues::remove(jvm, &jvm.broker(instance, TIMEOUT), &instance.launch, store).await?;
             (self.is_done, is_current) = (true, true);
         }
         if is_current {
             // A copy that stays is compared once more.
             let _ = unprivileged::run(jvm.inputs.account, || first_topics::remove(&store.root));
-            if Inheritance::note(&instance.launch).presence().may_be_present() {
-                Inheritance::note(&instance.launch).remove()?;
-                // The next round lifts the fence.
-                jvm.inputs.changed.notify_one();
-            }
         }
         Ok(Next::Event)
     }

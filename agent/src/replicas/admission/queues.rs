@@ -4,14 +4,17 @@ use super::seeker::Seeker;
 use crate::{
     cluster::sync::{LinkError, PairError, QueueComparison, RemoteLog},
     host::{clock, presence},
-    store::{copies, delivered, mark, master_tables, queues::Replacement},
+    store::{
+        commit_log, copies, delivered, mark, master_tables,
+        queues::{QueueTail, Replacement},
+    },
 };
 use anyhow::bail;
 use rocketmq_agent_domain::{
     admission::{
         branch::Part,
         queue_repair::is_dormant,
-        queues::{Difference, Kind, are_plain},
+        queues::{Difference, Kind, are_plain, has_only_files},
     },
     health::report::in_words,
     rocketmq::file_lengths::QUEUE,
@@ -21,12 +24,13 @@ use std::collections::BTreeSet;
 use tracing::{info, warn};
 
 impl Seeker<'_> {
-    pub(super) async fn repair_queues(&self, master: &HostName, end: u64, is_resync: bool) -> anyhow::Result<()> {
+    /// Returns whether the repair relies on the broker's recovery.
+    pub(super) async fn repair_queues(&self, master: &HostName, end: u64, is_resync: bool) -> anyhow::Result<bool> {
         let Some(config) = self.facts.instance.broker.as_ref().map(|it| &it.config).filter(|it| are_plain(it)) else {
-            return Ok(());
+            return Ok(true);
         };
         let (name, store, master) = (self.name(), &self.store.root, self.log_on(master)?);
-        let Some(mut found) = self.compare_queues(master, end).await? else { return Ok(()) };
+        let Some(mut found) = self.compare_queues(master, end).await? else { return Ok(true) };
         // With controllers, the queues end at the last confirmed message.
         let may_lag = self.launch.role == Role::Member || self.in_store(|store| presence::known(&store.abort()))??;
         found.differences.retain(|it| is_resync || it.needs_repair(may_lag));
@@ -53,7 +57,8 @@ impl Seeker<'_> {
                 warn!(instance = %name, "{name}: its repaired offsets may count as lost: {}", chain(&error));
             }
         }
-        if master_tables::may_have_batch_queue(self.launch, &topics) {
+        let has_batch_queue = master_tables::may_have_batch_queue(self.launch, &topics);
+        if has_batch_queue {
             // Only the broker's recovery builds the batch queue, and only if it knows the topic.
             if self.launch.role != Role::Master {
                 self.take_tables();
@@ -67,7 +72,21 @@ impl Seeker<'_> {
             info!(instance = %name, "{name}: takes queue {queue} of {topic} from its master: offsets {theirs:?} instead of {own:?}");
             self.replace_queue(master, work(difference), now).await?;
         }
-        Ok(())
+        Ok(has_batch_queue)
+    }
+
+    /// Closes the store again, if the master has all entries for the [`Self::tail`]. The store has the master's topics.
+    pub(super) async fn spare_recovery(&self, master: &RemoteLog, tail: Option<u64>) -> anyhow::Result<()> {
+        let is_plain = self.facts.instance.broker.as_ref().is_some_and(|it| has_only_files(&it.config));
+        let (Some(from), store) = (tail.filter(|_| is_plain), self.store.root.clone()) else { return Ok(()) };
+        let Some(tails) = self.log.with(move |log| QueueTail::all(&store, log, from)).await? else { return Ok(()) };
+        for tail in tails {
+            let (_, entries) = master.entries(&tail.topic, tail.queue, tail.offsets()).await?;
+            if !self.in_store(|store| tail.append(&store.root, &entries))?? {
+                return Ok(());
+            }
+        }
+        Ok(self.in_store(|store| commit_log::close(&store.root))??)
     }
 
     /// A promoted slave is never compared again. So it takes the renewed queues of an old master that has crashed too.
@@ -87,9 +106,9 @@ impl Seeker<'_> {
 
     async fn replace_queue(&self, master: &RemoteLog, work: Replacement, now: Timestamp) -> anyhow::Result<()> {
         self.in_store(|_| work.begin())??;
-        let mut next = 0;
-        while next < work.difference.master.offsets.end {
-            let (offsets, entries) = master.entries(&work.difference, next).await?;
+        let (mut next, Difference { topic, queue, master: span, .. }) = (0, &work.difference);
+        while next < span.offsets.end {
+            let (offsets, entries) = master.entries(topic, *queue, next..span.offsets.end).await?;
             self.in_store(|_| work.append(offsets.start, &entries))??;
             next = offsets.end;
         }

@@ -8,14 +8,12 @@ use crate::{
     store::{
         commit_log::{self, Filled, LogError, PIECE, boundary, fill},
         copies, delivered, divergence, elected, master_tables,
-        queues::Inheritance,
     },
 };
 use rocketmq_agent_domain::{
     admission::{
         Member, Pending, SetAside,
         branch::Part,
-        queues::are_plain,
         rewind::QueueForks,
         start::{Answer, Peer, Repair},
     },
@@ -32,13 +30,15 @@ use tracing::{info, warn};
 const TOLD_EVERY: Duration = Duration::from_secs(1);
 
 impl Seeker<'_> {
-    pub(super) async fn repair(&self, repair: Repair) -> anyhow::Result<Answer> {
+    pub(super) async fn repair(&mut self, repair: Repair) -> anyhow::Result<Answer> {
         let (name, cluster, group) = (self.name(), &self.store.cluster, self.store.broker.as_str());
+        let tail = self.tail.take();
         match repair {
             Repair::Damage => return Ok(Answer::Obstacle(self.heal().await?)),
             Repair::Scrub(host, at) => return Ok(Answer::Flag(self.scrub_at(&host, at).await)),
             Repair::BeforeCut(host, at) => return Ok(Answer::Obstacle(self.mend_before_cut(&host, at).await?)),
             Repair::Fill { peer, range, file_size } => {
+                self.tail = (!self.in_store(|store| presence::known(&store.abort()))??).then_some(range.start);
                 return Ok(Answer::Filled(self.fill(&peer, range, file_size).await?));
             }
             Repair::FillFromBroker { host, range, file_size, grows } => {
@@ -57,12 +57,13 @@ impl Seeker<'_> {
             }
             Repair::CutSlave(host, at) => self.log_on(&host)?.cut(at).await?,
             Repair::Truncate(fork, queues) => self.truncate(fork, &queues).await?,
-            Repair::Deliveries(host) => self.succeed(self.log_on(&host)?).await,
+            Repair::Deliveries(host) => self.succeed(self.log_on(&host)?, tail).await,
             Repair::History(host, range) => self.fetch_history(&host, range).await?,
             Repair::Queues { host, end, is_resync } => {
-                self.repair_queues(&host, end, is_resync).await.inspect_err(|error| {
+                let needs_recovery = self.repair_queues(&host, end, is_resync).await.inspect_err(|error| {
                     warn!(instance = %name, "{name}: cannot compare or repair its queues: {error:#}");
-                })?
+                })?;
+                self.tail = tail.filter(|_| !needs_recovery);
             }
             Repair::Epochs(epochs) => self.in_store(|store| elected::set_epochs(store, &epochs))??,
             Repair::Depose => self.leader().await?.depose(cluster, group).await?,
@@ -106,7 +107,7 @@ impl Seeker<'_> {
     }
 
     /// Takes the tables and positions of a stopped master with the same log. Without them, messages only come again.
-    async fn succeed(&self, master: &RemoteLog) {
+    async fn succeed(&self, master: &RemoteLog, tail: Option<u64>) {
         let (name, store, account) = (self.name(), &self.store.root, self.admission.account);
         let tables = async {
             let tables = master.final_tables().await?;
@@ -115,7 +116,7 @@ impl Seeker<'_> {
                 master_tables::forget(self.launch)?;
                 copies::keep_edited(self.launch, account)?;
                 info!(instance = %name, "{name}: takes the topics, consumer groups and offsets of its former master");
-                self.note_inheritance().await?;
+                self.spare_recovery(master, tail).await?;
             }
             anyhow::Ok(())
         };
@@ -125,16 +126,6 @@ impl Seeker<'_> {
         if let Err(error) = async { anyhow::Ok(master.delivered().await?.carry_to(store, account)?) }.await {
             warn!(instance = %name, "{name} may deliver the messages of the last minute again: {error:#}");
         }
-    }
-
-    /// Notes which topics have queues, if the broker will recover its log.
-    async fn note_inheritance(&self) -> anyhow::Result<()> {
-        let (store, broker) = (self.store.clone(), self.facts.instance.broker.as_ref());
-        if broker.is_some_and(|it| are_plain(&it.config)) && self.in_store(|it| presence::known(&it.abort()))?? {
-            let inheritance = self.log.with(move |files| Inheritance::of(&store.root, files.end()?)).await?;
-            Inheritance::note(self.launch).write(&inheritance)?;
-        }
-        Ok(())
     }
 
     /// Gives the new store of an elected member its master's tables. It may be elected before its broker has copied them.

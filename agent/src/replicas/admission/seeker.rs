@@ -34,6 +34,8 @@ pub(super) struct Seeker<'s> {
     /// `None` without a secret or certificates.
     pub book: Option<Arc<AddressBook>>,
     pub lock: Option<File>,
+    /// Where the fetched messages begin, while only they need the broker's recovery.
+    pub tail: Option<u64>,
     channels: BTreeMap<HostName, Channel>,
 }
 
@@ -62,7 +64,8 @@ impl<'s> Seeker<'s> {
         let facts =
             Facts { host, instance, placement, policy, timeline, has_channel: false, in_words: clock::in_words };
         let log = LocalLog::new(store.commit_log.clone(), admission.account);
-        Ok(Self { admission, inventory, facts, launch, store, log, book: None, lock: None, channels: BTreeMap::new() })
+        let channels = BTreeMap::new();
+        Ok(Self { admission, inventory, facts, launch, store, log, book: None, lock: None, tail: None, channels })
     }
 
     pub fn name(&self) -> &'s InstanceName {

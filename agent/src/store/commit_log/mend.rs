@@ -139,3 +139,12 @@ pub fn leave_open(store: &Path) -> Result<(), LogError> {
     let made = untrusted::open_or_make(&path, OFlags::WRONLY, 0o640).and_then(|file| file.sync_all());
     made.map_err(|source| LogError::Write { path, source })
 }
+
+/// Takes [`leave_open`] back. The log and its queues must be complete, and on disk.
+///
+/// # Errors
+/// The file cannot be deleted.
+pub fn close(store: &Path) -> Result<(), LogError> {
+    let deleted = untrusted::folder(store).and_then(|store| untrusted::delete(store, "abort".as_ref()));
+    deleted.map_err(|source| LogError::Write { path: store.join("abort"), source })
+}

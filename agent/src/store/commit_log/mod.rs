@@ -19,7 +19,7 @@ pub use compare::{Comparison, Pair, Side, at, boundary, compare};
 pub use files::{Files, LogError};
 pub use fill::fill;
 pub use fork::{departure, fork};
-pub use mend::{given_up, leave_open};
+pub use mend::{close, given_up, leave_open};
 pub use rocketmq_agent_domain::rocketmq::commit_log::Filled;
 pub use survey::{Bounds, Cursor, Flaw, Stretch};
 

@@ -2,14 +2,14 @@
 //! everything here as the store's account.
 
 pub mod census;
-mod inheritance;
 mod replacement;
+mod tail;
 #[cfg(test)]
 #[allow(clippy::unwrap_used)]
 mod tests;
 
-pub use inheritance::Inheritance;
 pub use replacement::Replacement;
+pub use tail::QueueTail;
 
 use super::{
     commit_log::{Files, LogError},
@@ -112,6 +112,16 @@ impl Queue {
         let places = head.zip(last).map(|(head, last)| (head.start, last.start));
         Ok(Span { offsets: first..end, places, continues: self.entry(end)? != Entry::Blank, lacks_head })
     }
+}
+
+/// Writes entries from a byte offset on, into as many files of this size as they need.
+fn write(files: &mut Files, mut at: u64, mut entries: &[u8], size: u64) -> Result<(), LogError> {
+    while !entries.is_empty() {
+        let (piece, rest) = entries.split_at(entries.len().min((size - at % size) as usize));
+        files.write(at, piece, size)?;
+        (at, entries) = (at + piece.len() as u64, rest);
+    }
+    Ok(())
 }
 
 fn names(folder: &Path) -> Result<Vec<String>, LogError> {

@@ -1,6 +1,6 @@
 //! Replaces a queue of a stopped broker with a copy of its master's. The old files are kept.
 
-use super::{Queue, UNIT, folder};
+use super::{Queue, UNIT, folder, write};
 use crate::{
     host::{
         presence,
@@ -53,19 +53,14 @@ impl Replacement {
     }
 
     /// Appends the entries that begin at the queue offset `first`.
-    pub fn append(&self, first: u64, mut entries: &[u8]) -> Result<(), LogError> {
+    pub fn append(&self, first: u64, entries: &[u8]) -> Result<(), LogError> {
         let (mut files, size) = (Files::open(&self.store.join(DRAFT))?, self.file_size.max(1).next_multiple_of(UNIT));
-        let mut at = first.saturating_mul(UNIT);
+        let at = first.saturating_mul(UNIT);
         if files.min().is_none() {
             files.begin(at - at % size, size)?;
             files.write(at - at % size, &FILLER.repeat((at % size / UNIT) as usize), size)?;
         }
-        while !entries.is_empty() {
-            let (piece, rest) = entries.split_at(entries.len().min((size - at % size) as usize));
-            files.write(at, piece, size)?;
-            (at, entries) = (at + piece.len() as u64, rest);
-        }
-        Ok(())
+        write(&mut files, at, entries, size)
     }
 
     /// Returns the messages of a log that only the old queue has, and that no deletion of their topic explains.

@@ -18,8 +18,7 @@ fn store(first: u64, numbers: &[u64]) -> TempDir {
     let difference =
         Difference { topic: "T".to_owned(), queue: 0, kind: Kind::Misnumbered, own: Span::default(), master };
     let work = Replacement { store: store.path().to_owned(), difference, file_size: 7 * UNIT };
-    let entry = |number: &u64| [&(number * 100).to_be_bytes()[..], &100_u32.to_be_bytes(), &[0; 8]].concat();
-    work.append(first, &numbers.iter().flat_map(entry).collect::<Vec<u8>>()).unwrap();
+    work.append(first, &entries(numbers)).unwrap();
     work.finish(Timestamp(0)).unwrap();
     store
 }
@@ -32,6 +31,7 @@ fn message(number: u64) -> Vec<u8> {
     let (mut bytes, body) = (vec![0; 100], [0; 8]);
     bytes[..8].copy_from_slice(&[0, 0, 0, 100, 0xda, 0xa3, 0x20, 0xa7]);
     bytes[8..12].copy_from_slice(&(crc32fast::hash(&body) & 0x7fff_ffff).to_be_bytes());
+    bytes[20..28].copy_from_slice(&number.to_be_bytes());
     bytes[28..36].copy_from_slice(&(number * 100).to_be_bytes());
     (bytes[87], bytes[96], bytes[97]) = (8, 1, b'T');
     bytes
@@ -63,6 +63,44 @@ fn the_log_says_which_messages_were_deleted_and_which_the_master_hides() {
     assert_eq!(repaired(&fresh(), &store(100, &[8])), [9, 10]);
 }
 
+/// Returns the entries of these messages.
+fn entries(numbers: &[u64]) -> Vec<u8> {
+    let entry = |number: &u64| [&(number * 100).to_be_bytes()[..], &100_u32.to_be_bytes(), &[0; 8]].concat();
+    numbers.iter().flat_map(entry).collect()
+}
+
+/// Returns the tail of a log of nine messages, from the sixth on. Its topic has these attributes.
+fn tail(store: &TempDir, attributes: &str) -> Option<QueueTail> {
+    let (log, config) = (tempdir().unwrap(), store.path().join("config"));
+    fs::write(log.path().join("0".repeat(20)), (0..9).flat_map(message).collect::<Vec<u8>>()).unwrap();
+    let topic =
+        format!(r#""topicName":"T","readQueueNums":1,"writeQueueNums":1,"perm":6,"attributes":{{{attributes}}}"#);
+    fs::create_dir_all(&config).unwrap();
+    fs::write(config.join("topics.json"), format!(r#"{{"topicConfigTable":{{"T":{{{topic}}}}}}}"#)).unwrap();
+    QueueTail::all(store.path(), &Files::open(log.path()).unwrap(), 500).unwrap()?.pop()
+}
+
+#[test]
+fn a_tail_continues_its_queue_into_the_next_file() {
+    let (own, master) = (store(0, &[0, 1, 2, 3, 4]), store(0, &[0, 1, 2, 3, 4, 5, 6, 7, 8]));
+    assert_eq!(census::reach(own.path()).unwrap(), 500);
+    assert!(tail(&own, "").unwrap().append(own.path(), &entries(&[5, 6, 7, 8])).unwrap());
+    assert_eq!((surveyed(&own, &ALL), census::reach(own.path()).unwrap()), (surveyed(&master, &ALL), 900));
+}
+
+#[test]
+fn a_tail_is_left_to_the_recovery_unless_each_message_gets_its_only_entry() {
+    let appends = |own: &[u64], of_master: &[u64]| {
+        let own = store(0, own);
+        tail(&own, "").unwrap().append(own.path(), &entries(of_master)).unwrap()
+    };
+    assert!(!appends(&[0, 1, 2, 3, 4], &[5, 6, 7]) && !appends(&[0, 1, 2, 3, 4], &[5, 6, 7, 9]));
+    assert!(!appends(&[0, 1, 2, 3], &[5, 6, 7, 8]) && !appends(&[], &[5, 6, 7, 8]));
+    for attribute in [r#""queue.type":"BatchCQ""#, r#""cleanup.policy":"COMPACTION""#] {
+        assert_eq!(tail(&store(0, &[0, 1, 2, 3, 4]), attribute), None);
+    }
+}
+
 #[test]
 fn a_topic_cannot_name_a_folder_outside_the_queues() {
     assert!(
@@ -80,13 +118,4 @@ proptest! {
         let found = surveyed(&store(first, &numbers), &(from * 100..(from + length) * 100));
         prop_assert_eq!(&found["T"][&0].offsets, &(before(from)..before(from + length)));
     }
-}
-
-#[test]
-fn a_topic_counts_as_rebuilt_only_if_it_had_no_queue_and_has_no_new_message() {
-    let (before, after) = (tempdir().unwrap(), store(0, &[1, 2]));
-    fs::create_dir_all(before.path().join("consumequeue/T")).unwrap();
-    let rebuilt = |at: &TempDir, end| Inheritance::of(at.path(), end).unwrap().rebuilt(after.path()).unwrap();
-    assert_eq!(rebuilt(&before, 300), ["T"]);
-    assert!(rebuilt(&before, 200).is_empty() && rebuilt(&after, 300).is_empty());
 }

@@ -222,13 +222,13 @@ impl RemoteLog {
         Ok(renumbered(&slave, &own.with(move |_| queues::survey(&root, &topics, &window)).await?))
     }
 
-    /// Returns the next entries of the master's queue from an offset on, and the offsets that they have.
+    /// Returns the first entries of a range of the master's queue, and the offsets that they have.
     ///
     /// # Errors
     /// The host did not answer, or the queue has changed since the comparison.
-    pub async fn entries(&self, of: &Difference, from: u64) -> Result<(Range<u64>, Bytes), LinkError> {
-        let end = of.master.offsets.end;
-        let mut bytes = self.post("/queues", json(&Query::Entries(of.topic.clone(), of.queue, from..end))).await?;
+    pub async fn entries(&self, topic: &str, queue: u32, range: Range<u64>) -> Result<(Range<u64>, Bytes), LinkError> {
+        let Range { start: from, end } = range;
+        let mut bytes = self.post("/queues", json(&Query::Entries(topic.to_owned(), queue, range))).await?;
         let offsets = bytes.try_get_u64().ok().map(|first| first..first.saturating_add((bytes.len() / ENTRY) as u64));
         let follows =
             |it: &Range<u64>| (from == 0 || it.start == from) && it.end <= end && (!it.is_empty() || it.end == end);
