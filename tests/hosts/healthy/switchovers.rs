@@ -5,7 +5,7 @@ use super::{
     deletions::{add_reader, fill},
 };
 use crate::{
-    aged::past::{GROUP, master, send, slave_host},
+    aged::past::{GROUP, create, master, send, slave_host, until_members_agree},
     lab::Lab,
     members::never,
     operations::ok,
@@ -28,6 +28,16 @@ fn offset(lab: &Lab, broker: &Broker, topic: &str, group: &str) -> Option<i64> {
     lab.wait(broker.consumer_offsets()).unwrap().get(&format!("{topic}@{group}")).map(|it| it[&0])
 }
 
+/// Deletes a topic's messages as administrators do: with the topic, which they then create again.
+fn empty(lab: &Lab, topic: &str) {
+    lab.wait(master(lab, GROUP).delete_queues(topic)).unwrap();
+    create(lab, GROUP, topic);
+}
+
+fn is_empty(lab: &Lab, topic: &str) {
+    assert_eq!(lab.wait(master(lab, GROUP).max_offset(topic, 0)).unwrap(), 0, "the messages of {topic} are back");
+}
+
 /// Topics and consumer groups that are changed together. Their names end with one suffix.
 pub struct Changes(pub String);
 
@@ -36,10 +46,10 @@ impl Changes {
         format!("{what}{}", self.0)
     }
 
-    /// Creates them, and waits until the slave has them. The log ends with the messages that are to be deleted.
+    /// Creates them, and waits until the slave has them.
     pub fn prepare(&self, lab: &Lab) {
         let read = self.name("Read");
-        for topic in ["Read", "Closed", "Deleted", "Emptied"] {
+        for topic in ["Read", "Deleted", "Closed"] {
             fill(lab, &self.name(topic), "kept", 20);
         }
         lab.wait(master(lab, GROUP).create_topic(&TopicConfig::new(self.name("Shrunk"), 8))).unwrap();
@@ -57,9 +67,9 @@ impl Changes {
 
     /// Sends the requests of `mqadmin`, whose JVM would take longer than the last seconds.
     pub fn make(&self, lab: &Lab, broker: &Broker) {
-        ["Deleted", "Emptied"].iter().for_each(|topic| lab.wait(broker.delete_queues(&self.name(topic))).unwrap());
+        lab.wait(broker.delete_queues(&self.name("Deleted"))).unwrap();
         let closed = TopicConfig { perm: Perm(4), ..TopicConfig::new(self.name("Closed"), 1) };
-        for topic in [closed, TopicConfig::new(self.name("Shrunk"), 2), TopicConfig::new(self.name("Emptied"), 1)] {
+        for topic in [closed, TopicConfig::new(self.name("Shrunk"), 2)] {
             lab.wait(broker.create_topic(&topic)).unwrap();
         }
         lab.wait(broker.delete_group(&self.name("Leaver"))).unwrap();
@@ -74,8 +84,7 @@ impl Changes {
         let offsets = ["Leaver", "Rewound"].map(|it| self.offset(lab, &broker, it));
         let has_leaver = groups.contains_key(&self.name("Leaver"));
         assert_eq!((found, offsets, has_leaver), ([None, Some((4, 1)), Some((6, 2))], [None, Some(3)], false));
-        let messages = ["Deleted", "Emptied"].map(|it| lab.wait(broker.max_offset(&self.name(it), 0)).unwrap());
-        assert_eq!(messages, [0, 0], "deleted messages are back");
+        is_empty(lab, &self.name("Deleted"));
     }
 }
 
@@ -118,15 +127,21 @@ pub fn a_switchover_shows_its_steps_and_keeps_the_last_changes(lab: &mut Lab) {
 pub fn deleted_messages_stay_away_if_they_end_the_log(lab: &mut Lab) {
     let changes = Changes("Last".to_owned());
     changes.prepare(lab);
-    switch_over(lab, &changes);
+    fill(lab, "EmptiedLast", "old", 20);
+    switch_over_with(lab, &changes, || empty(lab, "EmptiedLast"));
     changes.have_stayed(lab);
+    is_empty(lab, "EmptiedLast");
 }
 
 /// A master of 5.x can write while it stops, and the heir may miss those messages. To make that certain, the master
 /// stops late here, and gets a message after its heir has ended.
 pub fn a_deleted_topic_stays_away_if_the_heir_must_fetch_the_last_message(lab: &mut Lab) {
     let changes = Changes("Fetched".to_owned());
+    fill(lab, "EmptiedFirst", "old", 20);
     changes.prepare(lab);
+    empty(lab, "EmptiedFirst");
+    until_members_agree(lab, "EmptiedFirst");
+    lab.until_ready();
     let (vm, old, unit) = (lab.host(lab.master_of(GROUP)), master(lab, GROUP), format!("rocketmq-{GROUP}.service"));
     let (heir, folder) = (slave_host(lab), format!("etc/systemd/system/{unit}.d"));
     let pid = lab.pid(heir, GROUP);
@@ -142,6 +157,7 @@ pub fn a_deleted_topic_stays_away_if_the_heir_must_fetch_the_last_message(lab: &
     fs::remove_dir_all(vm.path(&folder)).unwrap();
     vm.ok(&["systemctl", "daemon-reload"]);
     changes.have_stayed(lab);
+    is_empty(lab, "EmptiedFirst");
     let next = send(lab, GROUP, &changes.name("Read"), "next", 1);
     lab.receive_all(&changes.name("Read"), "TailReader", &[next, vec!["last".to_owned()]].concat());
     let warnings = lab.instance(heir, GROUP).unwrap().warnings;
