@@ -37,7 +37,7 @@ deb_options=()
 [[ $profile == release ]] || deb_options+=(--fast --compress-type gz --compress-system)
 # The program is stripped already, and this machine's strip may not know the other processor.
 [[ $arch == x86_64 ]] || deb_options+=(--no-strip)
-[[ $profile != release ]] || build=(cargo auditable build)
+[[ $profile != release ]] || build=("${undated[@]}" cargo auditable build)
 if [[ $profile == test ]]; then
     program=target/debug/rocketmq-agent
     # With a test, crates have the features that the tests need, and none is compiled a second time.
