@@ -22,6 +22,8 @@ pub enum RequestCode {
     GetBrokerConfig = 26,
     /// Reads a broker's statistics.
     GetBrokerRuntimeInfo = 28,
+    /// Finds the offset of the message that is nearest to a time (broker).
+    SearchOffsetByTimestamp = 29,
     /// Reads the offset that a queue's next message will get (broker).
     GetMaxOffset = 30,
     /// Reads the offset of a queue's oldest message (broker).
@@ -115,6 +117,7 @@ impl RequestCode {
                 | Self::GetAllTopicConfig
                 | Self::GetBrokerConfig
                 | Self::GetBrokerRuntimeInfo
+                | Self::SearchOffsetByTimestamp
                 | Self::GetMaxOffset
                 | Self::GetMinOffset
                 | Self::GetEarliestMsgStoretime
@@ -152,6 +155,7 @@ impl RequestCode {
             Self::UpdateBrokerConfig => "UPDATE_BROKER_CONFIG",
             Self::GetBrokerConfig => "GET_BROKER_CONFIG",
             Self::GetBrokerRuntimeInfo => "GET_BROKER_RUNTIME_INFO",
+            Self::SearchOffsetByTimestamp => "SEARCH_OFFSET_BY_TIMESTAMP",
             Self::GetMaxOffset => "GET_MAX_OFFSET",
             Self::GetMinOffset => "GET_MIN_OFFSET",
             Self::GetEarliestMsgStoretime => "GET_EARLIEST_MSG_STORETIME",

@@ -35,6 +35,17 @@ impl Broker {
         Ok(stored > 0)
     }
 
+    /// Returns at least the offset of a queue's last message, if the log still has it (code 29). If all messages have
+    /// expired, 4.x names the start of the queue's last file (`ConsumeQueue.getOffsetInQueueByTime`).
+    ///
+    /// # Errors
+    /// See [`super::Client::call`].
+    pub async fn newest_offset(&self, topic: &str, queue: u32) -> Result<i64, RemotingError> {
+        let code = RequestCode::SearchOffsetByTimestamp;
+        let request = Request::new(code).field("topic", topic).field("queueId", queue).field("timestamp", i64::MAX);
+        self.endpoint.number(code, &self.endpoint.call(request).await?, "offset")
+    }
+
     /// Has the next pull of a group from one queue go on at another offset (code 222). Only for a master with
     /// `useServerSideResetOffset` (5.x): it keeps the order in memory, and ignores the group's commits until that pull.
     ///

@@ -22,6 +22,7 @@
 //! | 207 | DELETE_SUBSCRIPTIONGROUP | broker | [`Broker::delete_group`] |
 //! | 203, 208 | GET_CONSUMER_CONNECTION_LIST, GET_CONSUME_STATS | broker | [`Broker::consumers`], [`Broker::progress`] |
 //! | 202, 307 | GET_TOPIC_STATS_INFO, GET_CONSUMER_RUNNING_INFO | broker | [`Broker::last_send`], [`Broker::subscription`] |
+//! | 29 | SEARCH_OFFSET_BY_TIMESTAMP | broker | [`Broker::newest_offset`] |
 //! | 30, 31 | GET_MAX_OFFSET, GET_MIN_OFFSET | broker | [`Broker::max_offset`], [`Broker::min_offset`] |
 //! | 32 | GET_EARLIEST_MSG_STORETIME | broker | [`Broker::has_first_message`] |
 //! | 33 | VIEW_MESSAGE_BY_ID | broker | [`Broker::message_at`] |

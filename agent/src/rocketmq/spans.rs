@@ -70,15 +70,16 @@ pub async fn span(broker: &Broker, topic: &str, queue: u32, doubt: Doubt) -> Res
 /// Returns the offset of the first message that a consumer can get.
 pub async fn start(broker: &Broker, topic: &str, queue: u32, end: i64, doubt: Doubt) -> Result<i64, RemotingError> {
     // In this order, because a start that moves between the requests must not vouch for the earlier one.
-    let has_first = answer(broker.has_first_message(topic, queue).await)? == Some(true);
+    let has_first = answer(broker.has_first_message(topic, queue).await)?;
     let (mut low, mut high) = (broker.min_offset(topic, queue).await?.max(0), end);
     let mut at = end.saturating_sub(1);
-    while !has_first && low < high {
+    while has_first != Some(true) && low < high {
         match is_gone(broker, topic, queue, at).await? {
             Some(true) => low = at + 1,
             Some(false) => high = at,
-            None if doubt == Doubt::Include => break,
-            None => return Ok(high),
+            None if doubt == Doubt::Exclude => return Ok(high),
+            None if has_first == Some(false) && is_last_gone(broker, topic, queue, end).await? => return Ok(end),
+            None => break,
         }
         at = low.midpoint(high);
     }
@@ -92,6 +93,12 @@ async fn is_gone(broker: &Broker, topic: &str, queue: u32, at: i64) -> Result<Op
         Some(first) => Some(first.queue_offset > at && pulled.next_offset > at + 1),
         None => (pulled.next_offset > at).then_some(true),
     })
+}
+
+/// Returns whether a queue has lost its last message as well as its first. A broker also tells that of a queue that nobody
+/// may read, such as one of a topic that was shrunk.
+async fn is_last_gone(broker: &Broker, topic: &str, queue: u32, end: i64) -> Result<bool, RemotingError> {
+    Ok(end == 1 || answer(broker.newest_offset(topic, queue).await)?.is_some_and(|newest| newest < end - 1))
 }
 
 /// Turns a refusal into `None`.

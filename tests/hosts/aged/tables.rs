@@ -25,9 +25,10 @@ fn until_readable(lab: &Lab, host: &str, topic: &str) {
 
 pub fn a_power_loss_hides_no_new_topic_or_queue_and_brings_back_no_removed_one(lab: &mut Lab) {
     let (host, table) = (lab.master_of(GROUP), format!("/{DATA}/{GROUP}/store/config/topics.json"));
-    ["Shrunk", "Deleted"].into_iter().for_each(|topic| widen(lab, topic));
+    // Later claims let the messages of the removed queues expire. Those must then keep no switchover waiting.
+    ["Shrunk", "Twice", "Twice", "Deleted"].into_iter().for_each(|topic| widen(lab, topic));
     lab.wait(master(lab, GROUP).delete_queues("Deleted")).unwrap();
-    ["Shrunk", "Widened"].into_iter().for_each(|topic| create(lab, GROUP, topic));
+    ["Shrunk", "Twice", "Widened"].into_iter().for_each(|topic| create(lab, GROUP, topic));
     lab.host(host).ok(&["cp", "-a", &table, "/root/flushed"]);
     ["Widened", "Fresh"].into_iter().for_each(|topic| widen(lab, topic));
     // The kernel might have written the new table by chance.
