@@ -43,9 +43,13 @@ fn is_blamed(lab: &Lab, client: Application, bottleneck: &str) {
     assert_eq!(explanation(lab, &error)["id"], "broker-busy");
 }
 
+/// 4.x samples its queue once a second, so the flood goes on there until a sample has met it.
 pub fn a_busy_master_blames_the_rate_of_a_flood(lab: &mut Lab) {
-    let client = sender(lab);
-    beside_bursts(3, || error_of(&client, "failed ", " busy"));
+    let (client, lab) = (sender(lab), &*lab);
+    beside_bursts(3, || {
+        error_of(&client, "failed ", " busy");
+        lab.version.starts_with('4').then(|| lab.until_reason("vm1", GROUP, "broker-busy"))
+    });
     is_blamed(lab, client, "rate");
 }
 
