@@ -23,7 +23,8 @@ pub struct Table {
 
 #[derive(Debug, Deserialize)]
 pub struct Version {
-    /// The time of the last change. A slave copies it with the table.
+    /// The time of the last change. A slave's own table can have a later one and still lack topics: a new permission dates it
+    /// anew, and so does the heartbeat of a new consumer group (`TopicConfigManager`, 5.5.0).
     pub timestamp: Timestamp,
 }
 
@@ -33,9 +34,14 @@ pub(super) fn keep(store: &Path) -> Result<(), files::FileError> {
         .into_iter()
         .filter_map(|it| untrusted::read(&store.join(it), LONGEST).ok());
     match texts.find(|it| remoting::from_json::<Table>(it).is_ok()) {
-        Some(text) if read(store).is_none() => files::write_file(&store.join(COPY), &text, 0o640, None),
+        Some(text) if read(store).is_none() => set(store, &text),
         _ => Ok(()),
     }
+}
+
+/// Names the table that the log is compared with. For a promoted slave it is its master's.
+pub(super) fn set(store: &Path, text: &[u8]) -> Result<(), files::FileError> {
+    files::write_file(&store.join(COPY), text, 0o640, None)
 }
 
 pub fn read(store: &Path) -> Option<Table> {

@@ -15,7 +15,7 @@ use crate::{
         remoting::{self, Broker, Client, RemotingError, RequestCode},
         tables::LONGEST,
     },
-    store::offsets,
+    store::{first_topics, offsets},
     tasks::{self, Next, Task},
 };
 use rocketmq_agent_domain::{
@@ -211,9 +211,13 @@ pub fn take_over(launch: &Launch, account: Option<Account>) -> Result<(), FileEr
     let Some(store) = &launch.store else { return Ok(()) };
     for table in &TABLES {
         let kept = files::read(&launch.directory.join("master-tables").join(table.file))?;
-        let of_master: Option<Value> = kept.and_then(|kept| serde_json::from_slice(&kept).ok());
+        let of_master: Option<Value> = kept.as_ref().and_then(|kept| serde_json::from_slice(kept).ok());
+        let first = kept.filter(|_| launch.role == Role::Master && table.file == TABLES[0].file && of_master.is_some());
         let path = store.root.join("config").join(table.file);
-        let merged = unprivileged::run(account, || merge(table, &path, of_master, &store.root.join("consumequeue")));
+        let merged = unprivileged::run(account, || {
+            merge(table, &path, of_master, &store.root.join("consumequeue"))?;
+            first.map_or(Ok(()), |text| first_topics::set(&store.root, &text))
+        });
         merged.unwrap_or_else(|source| Err(files::failed(files::Doing::Read, &path)(source)))?;
     }
     Ok(())

@@ -1,12 +1,14 @@
 //! Tests three hosts that vote together: two with brokers and a witness, or three with brokers.
 
 use crate::{
+    aged::past::{create, send},
     commit_logs::logs_agree,
     lab::Lab,
     one_file::{cut_off, share_a_secret},
     power::RATE,
     real::{LONG, Sender, poll},
 };
+use rocketmq_agent::rocketmq::remoting::{OnlineConfig, OnlineKey};
 use rocketmq_agent_domain::vocabulary::Role;
 
 const GROUP: &str = "broker-b";
@@ -25,13 +27,20 @@ pub fn a_lost_master_is_followed_by_its_slave_while_two_of_three_decide(lab: &mu
     let third = lab.vms.iter().map(|vm| vm.name).find(|name| ![master, slave].contains(name)).unwrap();
     let sender = Sender::start(lab, "Kept", "by-majority", RATE);
     sender.until_acknowledged_by(GROUP, RATE as usize);
+    create(lab, GROUP, "Young");
+    let young = send(lab, GROUP, "Young", "young", 1);
     lab.vm(master).power_off();
+    // That dates the slave's table of topics anew, as a fence does, or the heartbeat of a new consumer group.
+    let mut same = OnlineConfig::default();
+    same.set(OnlineKey::BrokerPermission, "6").unwrap();
+    lab.wait(lab.broker(slave, GROUP).update_config(&same)).unwrap();
     let sent = sender.stop_with_retries();
     lab.without(master, |lab| {
         let said = lab.vm(third).ok(&["rocketmq-agent", "group", "promote", GROUP, "--yes", "--accept-loss"]);
         assert!(said.contains(&format!("{GROUP}: {slave} is its master")), "{said}");
         lab.until_reason(slave, GROUP, "promoted");
         lab.receive_all("Kept", "WhileOneIsOff", &sent.acknowledged);
+        lab.receive_all("Young", "YoungReader", &young);
         let status = lab.vm(third).ok(&["rocketmq-agent", "config", "status"]);
         assert_eq!(status.matches("votes").count(), 2, "{status}");
     });
