@@ -161,7 +161,9 @@ pub fn a_deleted_topic_stays_away_if_the_heir_must_fetch_the_last_message(lab: &
     let next = send(lab, GROUP, &changes.name("Read"), "next", 1);
     lab.receive_all(&changes.name("Read"), "TailReader", &[next, vec!["last".to_owned()]].concat());
     let warnings = lab.instance(heir, GROUP).unwrap().warnings;
-    assert!(!screen.contains("waiting:") && !warnings.iter().any(|it| it.id == "tail-repaired"), "{warnings:?}");
+    assert!(!warnings.iter().any(|it| it.id == "tail-repaired"), "{warnings:?}");
+    // The late stop can make its step overdue, but the heir must not keep the minute of a promotion.
+    assert!(!screen.contains("accepts sends from"), "{screen}");
 }
 
 /// The first consumer ends without acknowledgements, so the broker hands its messages out again after a minute.
