@@ -156,6 +156,7 @@ pub fn a_deleted_topic_stays_away_if_the_heir_must_fetch_the_last_message(lab: &
     });
     fs::remove_dir_all(vm.path(&folder)).unwrap();
     vm.ok(&["systemctl", "daemon-reload"]);
+    assert_eq!(lab.wait(master(lab, GROUP).max_offset(&changes.name("Read"), 0)).unwrap(), 21);
     changes.have_stayed(lab);
     is_empty(lab, "EmptiedFirst");
     let next = send(lab, GROUP, &changes.name("Read"), "next", 1);
