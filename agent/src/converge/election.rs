@@ -2,7 +2,6 @@
 
 use super::{Goal, Jvm, ProcessTask, bystanders::Bystanders, has_controllers};
 use crate::{
-    host::procfs,
     rocketmq::{
         acl,
         remoting::{Broker, Client, Controller, Replica},
@@ -256,10 +255,9 @@ impl DeadlockWatch {
         // A slave may catch up for hours, and the list of sockets is long.
         self.of_slave = Deadlock::default();
         let (sockets, slaves) = (Sockets::of(jvm.pid), expected.others().into_iter());
-        let links = slaves
+        let mut links = slaves
             .filter(|it| it.client_address.to_string() != *master)
             .flat_map(|it| sockets.established(it.ha_address));
-        let links = Vec::from_iter(links.map(|it| procfs::socket(it.inode())));
-        procfs::open_files(jvm.pid).any(|it| links.contains(&it.target)).then_some(Reason::FollowsSlave)
+        links.any(|it| it.file_of(jvm.pid).is_some()).then_some(Reason::FollowsSlave)
     }
 }

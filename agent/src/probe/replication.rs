@@ -112,10 +112,8 @@ pub(super) struct OpenSocket {
 }
 
 impl OpenSocket {
-    /// Finds the socket. `None` if the process does not have it, or if this account may not look.
     pub(super) fn find(pid: u32, socket: Socket) -> Option<Self> {
-        let target = procfs::socket(socket.inode());
-        Some(Self { pid, socket, file: procfs::open_files(pid).find(|it| it.target == target)?, at: Instant::now() })
+        Some(Self { pid, file: socket.file_of(pid)?, socket, at: Instant::now() })
     }
 
     fn is_open(&self) -> bool {

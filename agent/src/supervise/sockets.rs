@@ -29,9 +29,10 @@ pub struct Socket {
 }
 
 impl Socket {
-    /// Returns the socket's inode, which is unique on this host.
-    pub fn inode(&self) -> u64 {
-        self.inode
+    /// Finds it among the open files of a process. `None` if the process does not have it, or if this account may not look.
+    pub fn file_of(&self, pid: u32) -> Option<procfs::OpenFile> {
+        let target = procfs::socket(self.inode);
+        procfs::open_files(pid).find(|it| it.target == target)
     }
 
     /// Returns whether the connection still exists, and is not stalled.
