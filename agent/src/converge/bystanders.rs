@@ -9,6 +9,7 @@ use rocketmq_agent_domain::{
 };
 use std::time::Duration;
 use tokio::time::{sleep, timeout};
+use tracing::info;
 
 /// The limit for each of the two steps.
 const PATIENCE: Duration = Duration::from_secs(1);
@@ -29,7 +30,8 @@ impl<'b> Bystanders<'b> {
         Some(Self { master, heir: heirs.first()?, all }).filter(|it| !it.all.is_empty())
     }
 
-    /// Takes the master out of the NameServers, just before the election. It registers again when it hears the result.
+    /// Takes the master out of the NameServers, just before the election. It registers again when it hears the result, or
+    /// within 30 s if the election fails.
     pub async fn hide_master(&self, client: &Client, desired: &Desired) {
         let (group, address) = (self.master.group.as_str(), &self.master.client_address.to_string());
         let requests = desired.namesrvs.iter().map(|it| async move {
@@ -38,9 +40,9 @@ impl<'b> Bystanders<'b> {
             while server.cluster_info().await?.address(group, MASTER_ID) == Some(address) {
                 sleep(PAUSE).await;
             }
-            Ok::<_, RemotingError>(())
+            Ok(())
         });
-        drop(timeout(PATIENCE, join_all(requests)).await);
+        self.attempt("a NameServer may still list the master", requests.collect()).await;
     }
 
     /// Tells them the heir's address once they have dropped the former one. They would ask again only within 30 s.
@@ -58,6 +60,16 @@ impl<'b> Bystanders<'b> {
                 }
             }
         });
-        drop(timeout(PATIENCE, join_all(requests)).await);
+        self.attempt("a slave may not know its new master yet", requests.collect()).await;
+    }
+
+    /// Sends the requests side by side, and logs the `consequence` of each failure.
+    async fn attempt(&self, consequence: &str, requests: Vec<impl Future<Output = Result<(), RemotingError>>>) {
+        let group = &self.master.group;
+        for answer in join_all(requests.into_iter().map(|it| timeout(PATIENCE, it))).await {
+            if let Err(error) = answer.map_err(anyhow::Error::from).and_then(|it| Ok(it?)) {
+                info!(instance = %group, "{group}: {consequence}: {error:#}");
+            }
+        }
     }
 }
