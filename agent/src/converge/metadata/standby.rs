@@ -64,9 +64,11 @@ impl ProcessTask for StandbyTables {
                 now.is_copied =
                     before.as_ref().is_some_and(|it| it.is_copied && it.metadata.topics == now.metadata.topics);
                 let now = self.0.insert(now);
-                if let Some(store) = instance.launch.store.as_ref().filter(|_| !now.is_copied) {
-                    let renew = || first_topics::renew(&store.root, &now.metadata.topics);
-                    now.is_copied = unprivileged::run(jvm.inputs.account, renew)??;
+                let is_due = !now.is_copied && !expected.has_tables_in_rocksdb();
+                if let Some(store) = instance.launch.store.as_ref().filter(|_| is_due) {
+                    let (store, topics) = (store.root.clone(), now.metadata.topics.clone());
+                    let renew = move || first_topics::renew(&store, &topics);
+                    now.is_copied = unprivileged::beside(jvm.inputs.account, TIMEOUT, renew).await??;
                 }
                 return Ok(Next::After((began.elapsed() * SPARING).clamp(EVERY, OUTDATED / 4)));
             }
