@@ -1,15 +1,18 @@
-//! Reads the tables that a broker keeps as JSON in `store/config`: topics, consumer groups, offsets. Checks whether a
-//! table is complete, or lists its names. The file is read as a stream, because the broker decides how long it is.
+//! Reads the tables that a broker keeps as JSON in `store/config`: topics, consumer groups, offsets. The check whether a
+//! table is complete and the list of its names read the file as a stream, because the broker decides how long it is.
 
-use super::remoting::Quoting;
+use super::remoting::{Quoting, TopicConfig, topics_of};
+use crate::host::untrusted;
 use serde::{
     Deserializer,
     de::{DeserializeSeed, Error, IgnoredAny, MapAccess, Visitor},
 };
 use std::{
+    collections::BTreeMap,
     fmt,
     fs::File,
     io::{self, BufReader, Read},
+    path::Path,
 };
 
 /// Longest table in bytes. Longer files are neither read nor copied.
@@ -17,6 +20,17 @@ pub const LONGEST: u64 = 64 << 20;
 /// Limits on the number of names and on their total length in bytes, above what any real cluster has.
 const MOST_NAMES: usize = 500_000;
 const MOST_BYTES: usize = 16 << 20;
+
+/// The table of topics, relative to a store.
+pub const TOPICS: &str = "config/topics.json";
+
+/// Reads the whole table of a store's topics.
+///
+/// # Errors
+/// The file cannot be read, or has another format.
+pub fn topics(store: &Path) -> io::Result<BTreeMap<String, TopicConfig>> {
+    Ok(topics_of(&untrusted::read(&store.join(TOPICS), LONGEST)?)?)
+}
 
 /// Whether the file is JSON as RocketMQ reads it and contains the table.
 pub fn is_whole(file: &File, table: &str) -> bool {

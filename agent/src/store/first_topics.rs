@@ -1,11 +1,12 @@
-//! The table of topics that a broker has started with. The broker soon dates its own anew, so a copy stays until the agent has
-//! compared it with the log. Call everything here as the store's account.
+//! A table of topics whose date can be trusted: the one that a broker has started with, or a slave's while it lacks nothing.
+//! The broker soon dates its own anew, so a copy stays until the agent has compared it with the log. Call everything here as the
+//! store's account.
 
 use crate::{
     host::{files, untrusted},
     rocketmq::{
         remoting::{self, TopicConfig},
-        tables::LONGEST,
+        tables::{LONGEST, TOPICS},
     },
 };
 use rocketmq_agent_domain::vocabulary::Timestamp;
@@ -30,9 +31,8 @@ pub struct Version {
 
 /// Copies the file that the broker will read, unless an earlier copy still waits.
 pub(super) fn keep(store: &Path) -> Result<(), files::FileError> {
-    let mut texts = ["config/topics.json", "config/topics.json.bak"]
-        .into_iter()
-        .filter_map(|it| untrusted::read(&store.join(it), LONGEST).ok());
+    let mut texts =
+        [TOPICS, "config/topics.json.bak"].into_iter().filter_map(|it| untrusted::read(&store.join(it), LONGEST).ok());
     match texts.find(|it| remoting::from_json::<Table>(it).is_ok()) {
         Some(text) if read(store).is_none() => set(store, &text),
         _ => Ok(()),
@@ -55,7 +55,7 @@ pub fn renew(store: &Path, of_master: &BTreeMap<String, TopicConfig>) -> Result<
         };
         remoting::topics_of(text).is_ok_and(has)
     };
-    let text = untrusted::read(&store.join("config/topics.json"), LONGEST).ok().filter(is_whole);
+    let text = untrusted::read(&store.join(TOPICS), LONGEST).ok().filter(is_whole);
     text.map_or(Ok(false), |text| set(store, &text).map(|()| true))
 }
 

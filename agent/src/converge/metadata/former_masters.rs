@@ -8,8 +8,8 @@ use crate::{
     host::{accounts::Account, unprivileged, untrusted},
     rocketmq::{
         masters::{self, MastersError, Metadata},
-        remoting::{Broker, Client, topics_of},
-        tables::LONGEST,
+        remoting::{Broker, Client},
+        tables,
     },
     tasks::{Next, Task},
 };
@@ -84,13 +84,13 @@ impl Task for FormerMasters {
 impl FormerTable {
     /// Reads the member's table if it has changed. Only a master drops topics on purpose.
     async fn read(&mut self, store: &Path, is_master: bool, account: Option<Account>) -> io::Result<()> {
-        let (path, known) = (store.join("config/topics.json"), self.written);
+        let (store, known) = (store.to_owned(), self.written);
         let read = move || -> io::Result<_> {
-            let written = untrusted::file(&path)?.metadata()?.modified()?;
+            let written = untrusted::file(&store.join(tables::TOPICS))?.metadata()?.modified()?;
             if Some(written) == known {
                 return Ok(None);
             }
-            Ok(Some((topics_of(&untrusted::read(&path, LONGEST)?)?, written)))
+            Ok(Some((tables::topics(&store)?, written)))
         };
         if let Some((topics, written)) = unprivileged::beside(account, TIMEOUT, read).await?? {
             if is_master {

@@ -3,8 +3,7 @@
 
 use super::{Queue, UNIT, write};
 use crate::{
-    host::untrusted,
-    rocketmq::{remoting, tables::LONGEST},
+    rocketmq::{remoting, tables},
     store::commit_log::{Files, LogError, PIECE},
 };
 use bytes::Bytes;
@@ -30,8 +29,7 @@ impl QueueTail {
     /// # Errors
     /// A file cannot be read or written, as in the next functions.
     pub fn all(store: &Path, log: &Files, from: u64) -> Result<Option<Vec<Self>>, LogError> {
-        let table = untrusted::read(&store.join("config/topics.json"), LONGEST).ok();
-        let (end, table) = (log.end()?, table.and_then(|text| remoting::topics_of(&text).ok()));
+        let (end, table) = (log.end()?, tables::topics(store).ok());
         let Some(table) = table.filter(|_| end.saturating_sub(from) <= PIECE) else { return Ok(None) };
         let (mut all, mut at) = (BTreeMap::new(), from);
         while at < end {

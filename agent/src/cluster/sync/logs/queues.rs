@@ -3,8 +3,8 @@
 use super::{Logs, PairError, RemoteLog, failed};
 use crate::{
     cluster::sync::LinkError,
-    host::{presence, untrusted, web::Refusal},
-    rocketmq::{remoting, tables::LONGEST},
+    host::{presence, web::Refusal},
+    rocketmq::tables,
     store::{
         commit_log::{LocalLog, LogError},
         delivered,
@@ -112,9 +112,7 @@ fn tables(store: &Path, mut topics: BTreeSet<String>, census: Option<&Census>) -
         deleted.extend(part.map(|part| (topic.clone(), part)));
     }
     // A table that cannot be read is no deletion.
-    let table = untrusted::read(&store.join("config/topics.json"), LONGEST)
-        .ok()
-        .and_then(|text| remoting::topics_of(&text).ok());
+    let table = tables::topics(store).ok();
     topics.retain(|topic| table.as_ref().is_none_or(|all| all.contains_key(topic)));
     Ok(Tables { topics, offsets, deleted })
 }
