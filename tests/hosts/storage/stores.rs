@@ -17,6 +17,13 @@ const GROUP: &str = "broker-a";
 /// The first byte of a message's time of birth. No checksum covers it, so the scrub cannot tell which copy is right.
 const BORN_AT: u64 = 40;
 pub const ROCKSDB: &str = "storeType = \"defaultRocksDB\"";
+const FLOCK: &str = "/usr/bin/flock";
+/// Holds the step `carry-offsets` until the real program is back. Without this, the step ends within milliseconds.
+const HOLDING_FLOCK: &str = r#"#!/bin/sh
+case "$*" in *carry-offsets*) ;; *) exec "$0.hidden" "$@" ;; esac
+while [ -e "$0.hidden" ]; do sleep 0.1; done
+exec "$0" "$@"
+"#;
 
 pub fn an_emptied_store_does_not_start_as_master_while_the_slave_is_off(lab: &mut Lab) {
     let clients = silence_slave(lab);
@@ -44,11 +51,14 @@ pub fn a_store_that_is_emptied_while_the_slave_is_asked_does_not_start_as_master
 
 pub fn a_store_that_is_emptied_after_its_permit_does_not_start_as_master(lab: &mut Lab) {
     let clients = silence_slave(lab);
-    lab.host("vm1").signal(lab.pid("vm1", GROUP), "KILL");
-    let pid = until_step(lab.host("vm1"), "carry-offsets");
-    lab.vm("vm1").signal(pid, "STOP");
+    let vm = lab.host("vm1");
+    vm.set_program(FLOCK, false);
+    vm.write(FLOCK, HOLDING_FLOCK);
+    vm.ok(&["chmod", "755", FLOCK]);
+    vm.signal(lab.pid("vm1", GROUP), "KILL");
+    until_step(vm, "carry-offsets");
     empty_store(lab);
-    lab.vm("vm1").signal(pid, "CONT");
+    vm.set_program(FLOCK, true);
     waits_for_its_slave(lab, clients);
 }
 
