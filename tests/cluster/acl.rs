@@ -77,11 +77,6 @@ pub fn two() -> Lab {
     lab(20, "5.5.0", "2m-2s-sync", "[proxy]\nheap = \"192M\"\n")
 }
 
-/// Eight JVMs at once, beside another suite, need more than two cores.
-pub fn without_proxies() -> Lab {
-    lab(20, "5.5.0", "2m-2s-sync", "")
-}
-
 pub fn one() -> Lab {
     lab(21, "4.9.4", "2m-2s-async", "")
 }

@@ -186,6 +186,7 @@ fn tls_only() -> Vec<Claim<Lab>> {
         tls::a_client_that_speaks_tls_sends_and_receives_and_one_that_does_not_is_shut_out,
         tls::doctor_names_what_is_wrong_with_certificate_and_key_and_is_content_again,
         tls::a_new_certificate_and_its_key_are_taken_by_all_while_they_run,
+        tls::a_renewal_with_the_same_key_is_named_until_it_is_served,
         claims::ending_the_agents_leaves_no_jvm_and_no_abort_file,
     ]
 }

@@ -7,15 +7,6 @@ use super::*;
 pub fn more() -> Vec<Suite<Lab>> {
     vec![
         Suite {
-            name: "acl",
-            lab: acl::without_proxies,
-            claims: claims![Lab:
-                acl::without_its_key_nothing_that_needs_one_starts_and_with_it_all_comes_up_in_sync,
-                acl::who_has_no_key_is_refused_and_who_has_it_sends_and_receives,
-                claims::ending_the_agents_leaves_no_jvm_and_no_abort_file,
-            ],
-        },
-        Suite {
             name: "adoption",
             lab: adoption::lab,
             claims: claims![Lab:
@@ -320,15 +311,6 @@ pub fn more() -> Vec<Suite<Lab>> {
                 elections::losing_the_masters_host_elects_another_and_loses_no_message,
                 elections::the_namesrv_with_the_leading_controller_restarts_last,
                 elections::controllers_leave_the_namesrvs_when_their_data_was_moved_and_not_before,
-                claims::ending_the_agents_leaves_no_jvm_and_no_abort_file,
-            ],
-        },
-        Suite {
-            name: "tls-renewal",
-            lab: || tls::enforcing("5.5.0"),
-            claims: claims![Lab:
-                tls::nobody_is_taken_in_plain_text_and_all_come_up_in_sync,
-                tls::a_renewal_with_the_same_key_is_named_until_it_is_served,
                 claims::ending_the_agents_leaves_no_jvm_and_no_abort_file,
             ],
         },
