@@ -287,7 +287,7 @@ pub fn boundary_what_a_broker_planted_leads_its_admission_nowhere(lab: &mut Lab)
         attack(vm, &format!("cd {home} && {plant}"));
         // The command runs until it gets a permit, but reports immediately what it waits for.
         let admission = "cd /run/rocketmq-agent/admission; rm -f broker-a.*; rocketmq-agent admit broker-a >/tmp/said 2>&1 & \
-                         for i in $(seq 150); do cat /run/rocketmq-agent/admission/broker-a.* 2>/dev/null && break; sleep 0.2; \
+                         for i in $(seq 150); do cat broker-a.permit broker-a.pending 2>/dev/null | grep . && break; sleep 0.2; \
                          done; kill $!; cat /tmp/said";
         let said = vm::text(&vm.exec(&["sh", "-c", admission]));
         assert!(!said.contains("canary-of-roots") && !said.contains("panicked"), "{plant}: {said}");
