@@ -18,7 +18,7 @@ const GROUP: &str = "broker-a";
 const BORN_AT: u64 = 40;
 pub const ROCKSDB: &str = "storeType = \"defaultRocksDB\"";
 const FLOCK: &str = "/usr/bin/flock";
-/// Holds the step `carry-offsets` until the real program is back. Without this, the step ends within milliseconds.
+/// Holds the step `carry-offsets` until the real program is back. By itself the step lasts two seconds at most.
 const HOLDING_FLOCK: &str = r#"#!/bin/sh
 case "$*" in *carry-offsets*) ;; *) exec "$0.hidden" "$@" ;; esac
 while [ -e "$0.hidden" ]; do sleep 0.1; done
