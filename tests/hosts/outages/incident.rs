@@ -10,7 +10,7 @@ use crate::{
     },
     vm::{self, Vm},
 };
-use std::{fs, os::unix::fs::PermissionsExt};
+use std::fs;
 
 pub fn suites() -> Vec<Suite<Lab>> {
     use crate::{bring_up, incident};
@@ -47,11 +47,6 @@ fn documented(language: &str) -> String {
     block.lines().map(|line| format!("{}\n", line.trim_start())).collect()
 }
 
-fn write_program(vm: &Vm, path: &str, text: &str) {
-    vm.write(path, text);
-    fs::set_permissions(vm.path(path), fs::Permissions::from_mode(0o755)).unwrap();
-}
-
 /// Stands in for arping, which the hosts lack. It opens the same kind of socket, and notes that it could.
 const ARPING: &str = "#!/usr/bin/perl\nsocket(my $s, 17, 2, 0) or die $!; open(my $f, '>', '/var/tmp/announced');\n";
 
@@ -69,8 +64,8 @@ fn until_only_on(lab: &Lab, host: &str) {
 
 pub fn the_documented_program_moves_an_address_with_its_master(lab: &mut Lab) {
     for vm in &lab.vms {
-        write_program(vm, "usr/local/bin/move-address", &documented("sh"));
-        write_program(vm, "usr/bin/arping", ARPING);
+        vm.write_program("usr/local/bin/move-address", &documented("sh"));
+        vm.write_program("usr/bin/arping", ARPING);
         vm.write_secret("etc/rocketmq-agent/notify.toml", &documented("toml"));
         let refused = vm.exec(&["rocketmq-agent", "notify"]);
         assert!(!refused.status.success() && vm::text(&refused).contains("lacks CAP_NET_ADMIN"), "{refused:?}");

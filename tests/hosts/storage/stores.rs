@@ -53,8 +53,7 @@ pub fn a_store_that_is_emptied_after_its_permit_does_not_start_as_master(lab: &m
     let clients = silence_slave(lab);
     let vm = lab.host("vm1");
     vm.set_program(FLOCK, false);
-    vm.write(FLOCK, HOLDING_FLOCK);
-    vm.ok(&["chmod", "755", FLOCK]);
+    vm.write_program(FLOCK, HOLDING_FLOCK);
     vm.signal(lab.pid("vm1", GROUP), "KILL");
     until_step(vm, "carry-offsets");
     empty_store(lab);

@@ -68,8 +68,7 @@ pub fn installation(stores: &str) -> String {
 
 /// Writes an executable script that finds Java.
 pub fn script(vm: &Vm, path: &str, options: &str, lines: &str) {
-    vm.write(path, &format!("#!/bin/sh\nexport JAVA_HOME={JAVA} JAVA_OPT_EXT='{options}'\ncd {HOME}\n{lines}"));
-    vm.ok(&["chmod", "755", path]);
+    vm.write_program(path, &format!("#!/bin/sh\nexport JAVA_HOME={JAVA} JAVA_OPT_EXT='{options}'\ncd {HOME}\n{lines}"));
 }
 
 fn at_boot(vm: &Vm, lines: &str) {
