@@ -3,6 +3,7 @@
 use super::{
     acl, backlog,
     remoting::{Broker, RemotingError, TopicConfig, topics_of},
+    tables::TOPICS,
 };
 use crate::host::{
     files::{self, FileError},
@@ -97,7 +98,7 @@ pub fn of_store(store: &Path) -> Result<Option<Text>, FileError> {
         return Ok(Some(rocksdb_tables()));
     }
     // The folders speak for a torn table, and the table for a first message that has no folder yet.
-    let table = files::read(&store.join("config/topics.json"))?.and_then(|it| topics_of(&it).ok()).unwrap_or_default();
+    let table = files::read(&store.join(TOPICS))?.and_then(|it| topics_of(&it).ok()).unwrap_or_default();
     let listed = table.into_values().filter(needs_5).map(|it| it.topic_name);
     let long = queues.into_iter().filter(|it| it.len() > LONGEST_TOPIC);
     let special = [names("batchconsumequeue")?, names("compaction/compactionLog")?].concat();

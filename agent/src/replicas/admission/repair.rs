@@ -5,6 +5,7 @@ use crate::{
     cluster::sync::RemoteLog,
     host::{files, presence},
     replicas::resend,
+    rocketmq::tables::TOPICS,
     store::{
         commit_log::{self, Filled, LogError, PIECE, boundary, fill},
         copies, delivered, divergence, elected, master_tables,
@@ -130,7 +131,7 @@ impl Seeker<'_> {
 
     /// Gives the new store of an elected member its master's tables. It may be elected before its broker has copied them.
     pub(super) async fn fetch_tables(&self, host: &HostName) -> anyhow::Result<()> {
-        if self.in_store(|store| presence::known(&store.root.join("config/topics.json")))?? {
+        if self.in_store(|store| presence::known(&store.root.join(TOPICS)))?? {
             return Ok(());
         }
         match async { master_tables::renew(&self.channel(host)?.broker, self.launch).await }.await {
