@@ -8,14 +8,28 @@ use rustix::{
     process::{Gid, Uid},
     thread::{set_thread_groups, set_thread_res_gid, set_thread_res_uid},
 };
-use std::{io, thread, time::Duration};
+use std::{
+    collections::BTreeMap,
+    io,
+    path::PathBuf,
+    sync::{Arc, Mutex, PoisonError},
+    thread,
+    time::Duration,
+};
 use tokio::{
     sync::{Semaphore, oneshot},
     time,
 };
 
-/// Limits how many pieces of work may wait for unresponsive files. Further work waits for a place until its deadline.
-static AT_ONCE: Semaphore = Semaphore::const_new(8);
+/// How many pieces of work may wait for the same unresponsive folders. Further work waits for a place until its deadline.
+const AT_ONCE: usize = 8;
+
+/// Each list of folders has its own places, so a store that hangs holds up no work on another.
+fn places(folders: Vec<PathBuf>) -> Arc<Semaphore> {
+    static ALL: Mutex<BTreeMap<Vec<PathBuf>, Arc<Semaphore>>> = Mutex::new(BTreeMap::new());
+    let mut all = ALL.lock().unwrap_or_else(PoisonError::into_inner);
+    Arc::clone(all.entry(folders).or_insert_with(|| Arc::new(Semaphore::new(AT_ONCE))))
+}
 
 /// Runs `work` as `account` and waits for it. Without an account to drop to, it runs in this thread.
 ///
@@ -43,12 +57,13 @@ fn panic_error() -> io::Error {
     io::Error::other(text!("the task that ran as RocketMQ's account panicked", "以 RocketMQ 账号运行的任务崩溃了"))
 }
 
-/// Runs `work` as `account` in the background and waits for it, but no longer than `deadline`.
+/// Runs `work` on `folders` as `account` in the background and waits for it, but no longer than `deadline`.
 ///
 /// # Errors
 /// As for [`run`]; or the deadline passed. The work may still end later, and its result is dropped.
 pub async fn beside<T: Send + 'static>(
     account: Option<Account>,
+    folders: Vec<PathBuf>,
     deadline: Duration,
     work: impl FnOnce() -> T + Send + 'static,
 ) -> io::Result<T> {
@@ -56,7 +71,7 @@ pub async fn beside<T: Send + 'static>(
         io::Error::new(io::ErrorKind::TimedOut, text!("it took longer than {} s", "用时超过 {} 秒", deadline.as_secs()))
     };
     let begun = async {
-        let permit = AT_ONCE.acquire().await.map_err(io::Error::other)?;
+        let permit = places(folders).acquire_owned().await.map_err(io::Error::other)?;
         let (done, ended) = oneshot::channel();
         // Not a thread of the runtime: the runtime would wait for it when the agent ends.
         builder().spawn::<Work<'_>, _>(Box::new(move || {
@@ -92,9 +107,24 @@ mod tests {
     #[tokio::test]
     async fn work_that_does_not_end_keeps_nobody_waiting_for_longer_than_the_deadline() {
         let (release, held) = std::sync::mpsc::channel::<()>();
-        let stuck = beside(None, Duration::from_millis(50), move || held.recv().is_ok()).await;
+        let stuck = beside(None, Vec::new(), Duration::from_millis(50), move || held.recv().is_ok()).await;
         assert_eq!(stuck.unwrap_err().kind(), io::ErrorKind::TimedOut);
-        assert_eq!(beside(None, Duration::from_secs(60), || 7).await.unwrap(), 7);
+        assert_eq!(beside(None, Vec::new(), Duration::from_secs(60), || 7).await.unwrap(), 7);
+        drop(release);
+    }
+
+    #[tokio::test]
+    async fn a_store_that_hangs_gets_few_threads_and_holds_up_no_other() {
+        let short = Duration::from_millis(20);
+        let (release, held) = std::sync::mpsc::channel::<()>();
+        let held = Arc::new(Mutex::new(held));
+        for _ in 0..2 * AT_ONCE {
+            let held = Arc::clone(&held);
+            let stuck = beside(None, vec!["hung".into()], short, move || held.lock().unwrap().recv().is_ok()).await;
+            assert_eq!(stuck.unwrap_err().kind(), io::ErrorKind::TimedOut);
+        }
+        assert_eq!(Arc::strong_count(&held), 1 + AT_ONCE);
+        assert_eq!(beside(None, vec!["sound".into()], Duration::from_secs(60), || 7).await.unwrap(), 7);
         drop(release);
     }
 

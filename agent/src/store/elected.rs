@@ -155,7 +155,8 @@ impl Task for EpochFiles {
         if roots.is_empty() {
             return Ok(Next::Dormant);
         }
-        self.written = unprivileged::beside(self.account, LONGEST, move || sync(&roots, before)).await??;
+        self.written =
+            unprivileged::beside(self.account, roots.clone(), LONGEST, move || sync(&roots, before)).await??;
         Ok(Next::After(LOOK))
     }
 

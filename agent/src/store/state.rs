@@ -55,7 +55,7 @@ pub async fn observe(
     let mark = mark::read(launch)?;
     let looked = |worker: Option<Account>| {
         let (mark, store) = (mark.clone(), identity.clone());
-        unprivileged::beside(worker, DEADLINE, move || look(mark, &store, account))
+        unprivileged::beside(worker, vec![store.root.clone()], DEADLINE, move || look(mark, &store, account))
     };
     let failed = files::failed(files::Doing::Read, &identity.root);
     match looked(account).await.map_err(&failed)? {

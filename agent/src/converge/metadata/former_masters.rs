@@ -84,7 +84,7 @@ impl Task for FormerMasters {
 impl FormerTable {
     /// Reads the member's table if it has changed. Only a master drops topics on purpose.
     async fn read(&mut self, store: &Path, is_master: bool, account: Option<Account>) -> io::Result<()> {
-        let (store, known) = (store.to_owned(), self.written);
+        let (folders, store, known) = (vec![store.to_owned()], store.to_owned(), self.written);
         let read = move || -> io::Result<_> {
             let written = untrusted::file(&store.join(tables::TOPICS))?.metadata()?.modified()?;
             if Some(written) == known {
@@ -92,7 +92,7 @@ impl FormerTable {
             }
             Ok(Some((tables::topics(&store)?, written)))
         };
-        if let Some((topics, written)) = unprivileged::beside(account, TIMEOUT, read).await?? {
+        if let Some((topics, written)) = unprivileged::beside(account, folders, TIMEOUT, read).await?? {
             if is_master {
                 self.had.topics.clear();
             }

@@ -66,9 +66,10 @@ impl ProcessTask for StandbyTables {
                 let now = self.0.insert(now);
                 let is_due = !now.is_copied && !expected.has_tables_in_rocksdb();
                 if let Some(store) = instance.launch.store.as_ref().filter(|_| is_due) {
-                    let (store, topics) = (store.root.clone(), now.metadata.topics.clone());
-                    let renew = move || first_topics::renew(&store, &topics);
-                    now.is_copied = unprivileged::beside(jvm.inputs.account, TIMEOUT, renew).await??;
+                    let (root, topics) = (store.root.clone(), now.metadata.topics.clone());
+                    let renew = move || first_topics::renew(&root, &topics);
+                    now.is_copied =
+                        unprivileged::beside(jvm.inputs.account, vec![store.root.clone()], TIMEOUT, renew).await??;
                 }
                 return Ok(Next::After((began.elapsed() * SPARING).clamp(EVERY, OUTDATED / 4)));
             }

@@ -113,5 +113,5 @@ async fn end(broker: &Broker) -> anyhow::Result<u64> {
 
 async fn read<T: Send + 'static>(jvm: &Jvm, store: &Path, work: fn(&Path) -> Result<T, LogError>) -> anyhow::Result<T> {
     let store = store.to_owned();
-    Ok(unprivileged::beside(jvm.inputs.account, LONGEST_WALK, move || work(&store)).await??)
+    Ok(unprivileged::beside(jvm.inputs.account, vec![store.clone()], LONGEST_WALK, move || work(&store)).await??)
 }

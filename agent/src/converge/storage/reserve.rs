@@ -39,8 +39,8 @@ pub(in crate::converge) struct LogReserve {
 impl ProcessTask for LogReserve {
     async fn pass(&mut self, jvm: &Jvm, _: &Goal, instance: &Instance) -> anyhow::Result<Next> {
         if let Some((store, end)) = store_of(jvm, instance, |end| *end >= self.due) {
-            let bytes =
-                unprivileged::beside(jvm.inputs.account, TIMEOUT, move || disk_gate::reserve(&store, end)).await?;
+            let (folders, reserve) = (vec![store.root.clone()], move || disk_gate::reserve(&store, end));
+            let bytes = unprivileged::beside(jvm.inputs.account, folders, TIMEOUT, reserve).await?;
             self.due = end + (bytes.or_else(|error| excuse(error).map(|()| 0))? / 8).max(1);
         }
         Ok(Next::Event)
@@ -58,8 +58,8 @@ impl ProcessTask for QueueReserve {
         let Some((store, end)) = store_of(jvm, instance, |end| Some(*end) != self.covered) else {
             return Ok(Next::Event);
         };
-        let walk =
-            unprivileged::beside(jvm.inputs.account, LONGEST_WALK, move || queue_reserve::renew(&store.root)).await?;
+        let (folders, renew) = (vec![store.root.clone()], move || queue_reserve::renew(&store.root));
+        let walk = unprivileged::beside(jvm.inputs.account, folders, LONGEST_WALK, renew).await?;
         let queues = walk.unwrap_or_else(|error| vec![Err(error)]);
         let pause = SHORTEST_PAUSE.max(PAUSE_PER_QUEUE.mul_f64(queues.len() as f64));
         let error = queues.into_iter().find_map(Result::err);

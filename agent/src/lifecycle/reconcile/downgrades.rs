@@ -108,7 +108,7 @@ impl<S: Supervisor> Reconciler<S> {
 
     async fn unreadable(&self, launch: &Launch) -> anyhow::Result<Option<Text>> {
         let Some(root) = launch.store.as_ref().map(|it| it.root.clone()) else { return Ok(None) };
-        Ok(unprivileged::beside(self.account, DEADLINE, move || of_store(&root)).await??)
+        Ok(unprivileged::beside(self.account, vec![root.clone()], DEADLINE, move || of_store(&root)).await??)
     }
 
     /// Returns whether a broker's process has said that it is of 5.x, and has not been cleared to go back. An older agent

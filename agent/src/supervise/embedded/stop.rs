@@ -64,8 +64,9 @@ impl Progress {
     async fn read(launch: &Launch, pid: u32, account: Option<Account>) -> io::Result<Self> {
         let folders = launch.store.iter().flat_map(|store| [store.root.clone(), store.commit_log.clone()]);
         let folders: Vec<PathBuf> = folders.collect();
-        let look = move || folders.iter().map(|folder| newest(folder)).collect::<io::Result<Vec<_>>>();
-        let newest_file = unprivileged::beside(account, LOOK, look).await??.into_iter().flatten().max();
+        let own = folders.clone();
+        let look = move || own.iter().map(|folder| newest(folder)).collect::<io::Result<Vec<_>>>();
+        let newest_file = unprivileged::beside(account, folders, LOOK, look).await??.into_iter().flatten().max();
         Ok(Self { newest_file, written: process::written_bytes(pid), waits_for_disk: process::waits_for_disk(pid)? })
     }
 
