@@ -8,11 +8,18 @@ use rocketmq_agent_domain::{
     },
     language::Text,
     operations::finding::NOT_ADOPTED,
-    rollout::{Record, Stop, TurnOrder, Turns, finding::IN_FLIGHT},
+    rollout::{
+        Record, Stop, TurnOrder, Turns,
+        finding::{IN_FLIGHT, NOT_READY},
+    },
     vocabulary::{Cause, HostName, InstanceName, Role, Timestamp, cause},
 };
 use serde::{Deserialize, Serialize};
-use tokio::sync::mpsc;
+use std::time::Duration;
+use tokio::{sync::mpsc, time::Instant};
+
+/// Within this time, every host has probed its instances again. Until then, a report may still show the last restart.
+pub(super) const PROBED_AGAIN: Duration = Duration::from_secs(8);
 
 /// What a person may order.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
@@ -116,6 +123,8 @@ pub(super) struct Orders {
     gated: Option<Order>,
     /// The process when that order came.
     gated_pid: Option<u32>,
+    /// When that order came.
+    gated_at: Option<Instant>,
     at_once: Vec<AtOnce>,
     said: Text,
 }
@@ -198,7 +207,7 @@ impl Orders {
                     return order.refuse("busy", what, Text::default());
                 }
                 self.said = Text::default();
-                (self.gated, self.gated_pid) = (Some(order), instance.pid);
+                (self.gated, self.gated_pid, self.gated_at) = (Some(order), instance.pid, Some(Instant::now()));
                 return;
             }
             _ => {}
@@ -288,6 +297,9 @@ impl Orders {
             record.map(|record| record.phase).filter(|phase| phase.is_in_flight())
         };
         let waits = turn.and_then(|turn| turn.waits.clone());
+        // The agent asks for a refused repair again, but a person would have to type the order again.
+        let is_fresh =
+            order.wanted.verb != ByHand::Repair && self.gated_at.is_some_and(|at| at.elapsed() < PROBED_AGAIN);
         let is_over = match (own(before), own(after)) {
             (Some(Phase::Starting | Phase::Stopping), None) => {
                 order.done();
@@ -314,6 +326,7 @@ impl Orders {
                     order.wanted.wait = true;
                     false
                 }
+                Some(cause) if is_fresh && NOT_READY.is(cause) => false,
                 Some(cause) if !order.wanted.wait => {
                     order.tell(Progress::Refused(cause.clone()));
                     true

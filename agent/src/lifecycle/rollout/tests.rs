@@ -1,6 +1,7 @@
 #![allow(clippy::unwrap_used)]
 
 use super::*;
+use rocketmq_agent_domain::rollout::finding::NAMESRV_UNSEEN;
 
 fn record(phase: Phase) -> Record {
     let address = "10.0.0.1:10911".parse().unwrap();
@@ -135,4 +136,19 @@ fn a_typed_restart_follows_the_repair_of_that_instance() {
     assert!(orders.wish().is_some_and(|it| !it.is_repair), "a person has accepted what a repair would wait for");
     orders.look_at(&host_with(Some(8)));
     assert!(matches!(told.try_recv(), Ok(Progress::Done(_))));
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_typed_order_is_refused_for_an_unready_instance_only_when_the_hosts_have_probed_again() {
+    let (mut orders, own, (progress, mut told)) = (Orders::default(), host_with(Some(7)), mpsc::unbounded_channel());
+    let instance = own.instances[0].instance.clone();
+    let wanted = Wanted { instance, verb: ByHand::Restart, now: false, wait: false, to: None };
+    orders.begin(Order { wanted, progress }, &own);
+    let waits = Some(NAMESRV_UNSEEN.with_known(&[]));
+    let turn = Turn { waits, ..record(Phase::Waits).turn() };
+    orders.stepped(None, None, Some(&turn), |_| false);
+    assert!(orders.wish().is_some() && matches!(told.try_recv(), Ok(Progress::Waits(..))));
+    tokio::time::advance(orders::PROBED_AGAIN).await;
+    orders.stepped(None, None, Some(&turn), |_| false);
+    assert!(orders.is_empty() && matches!(told.try_recv(), Ok(Progress::Refused(_))));
 }
