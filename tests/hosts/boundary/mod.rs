@@ -10,7 +10,7 @@ pub use flood::boundary_floods_of_connections_keep_no_change_out;
 use attack::{CANARIES, LOOK, attack, broker_ends, two_passes, until_broker_serves, while_alive};
 
 use crate::{
-    lab::{Lab, earlier_package},
+    lab::{Lab, released_package},
     real::{LONG, Sender, poll},
     vm::{self, DATA, Vm},
 };
@@ -171,7 +171,7 @@ pub fn boundary_embedded_jvms_of_a_root_agent_lead_root_nowhere_either(lab: &mut
 
 /// The upgrade and the downgrade restart no broker, and each version can start one.
 pub fn boundary_an_earlier_package_and_this_one_take_turns_without_a_restart(lab: &mut Lab) {
-    let earlier = earlier_package();
+    let earlier = released_package("8194ca7");
     let vm = &lab.vms[0];
     until_broker_serves(vm);
     lab.until_ready();

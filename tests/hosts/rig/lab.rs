@@ -86,8 +86,7 @@ impl Lab {
 
     /// Installs the package of a released commit, which `make released` has built.
     pub fn of_release(mut self, commit: &str) -> Self {
-        let found = package_in(&format!("target/packages/{commit}"));
-        self.release = Some(found.unwrap_or_else(|| panic!("the package of {commit} is missing: run `make released`")));
+        self.release = Some(released_package(commit));
         self
     }
 
@@ -291,12 +290,12 @@ pub fn next_package() -> PathBuf {
     built(true)
 }
 
-/// Returns the package of the first release.
-pub fn earlier_package() -> PathBuf {
-    package_in("target/packages/8194ca7").expect("the package of 8194ca7 is missing: run `make released`")
+pub fn released_package(commit: &str) -> PathBuf {
+    let found = package_in(&format!("target/packages/{commit}"));
+    found.unwrap_or_else(|| panic!("the package of {commit} is missing: run `make released`"))
 }
 
-pub fn package_in(folder: &str) -> Option<PathBuf> {
+fn package_in(folder: &str) -> Option<PathBuf> {
     let files = fs::read_dir(crate::real::root().join(folder)).ok()?;
     files.flatten().map(|entry| entry.path()).find(|path| path.extension().is_some_and(|end| end == "deb"))
 }

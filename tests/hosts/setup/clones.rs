@@ -3,7 +3,7 @@
 use crate::{
     addresses::{self, agent, runs_no_jvm, set_address, until_quarantined},
     bring_up, clones, joining,
-    lab::{Lab, package_in},
+    lab::{Lab, released_package},
     one_file::{self, FILE, SECRET, apply, apply_with, generation},
     real::{
         LONG, RunningCluster,
@@ -173,7 +173,7 @@ pub fn a_clone_is_refused_while_its_original_is_off_or_gets_its_address_late(lab
     names_clones(&apply_with(clone, &staging(clone), &[]));
     names_clones(&agent(clone, DESTROY));
     // That agent knows no quarantine, so only the receiver stops it.
-    clone.copy_in(&package_in("target/packages/eee5e6c2").unwrap(), "root/old.deb");
+    clone.copy_in(&released_package("eee5e6c2"), "root/old.deb");
     clone.ok(&["sh", "-c", "dpkg -x /root/old.deb /root/old && mv /root/old/usr/bin/rocketmq-agent /usr/bin/"]);
     clone.ok(&["systemctl", "restart", "rocketmq-agent"]);
     names_clones(&agent(clone, "stop vm2/broker-b --now"));

@@ -1,7 +1,7 @@
 //! Tests two hosts that were set up with an earlier release of the package and then upgraded to this one.
 
 use crate::{
-    lab::{Lab, earlier_package},
+    lab::{Lab, released_package},
     one_file::{FILE, apply, generation, share_a_secret, until_works_from},
     real::{DATA_KEY, Sender},
     vm::{self, Vm},
@@ -14,7 +14,7 @@ fn install(vm: &Vm, package: &str) {
 }
 
 pub fn a_cluster_of_an_earlier_package_is_taken_over_and_then_changes_members(lab: &mut Lab) {
-    let earlier = earlier_package();
+    let earlier = released_package("8194ca7");
     for vm in &lab.vms {
         vm.copy_in(&earlier, "root/earlier.deb");
         install(vm, "earlier");
