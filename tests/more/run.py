@@ -51,7 +51,7 @@ def check(kinds):
 
 def choose(root, options):
     known = suites.read(root)
-    if unknown := set(options.names) - {word for it in known for word in (it.part, it.name)}:
+    if unknown := set(options.names) - {word for it in known for word in it.words}:
         sys.exit(f"tests/more/parts.txt has no {', '.join(sorted(unknown))}")
     differences = {commit: changes(root, commit) for commit in {it.green for it in known}}
     chosen = [it for it in known if not options.names or it.is_in(options.names)]

@@ -25,7 +25,12 @@ class Suite(NamedTuple):
     seconds: int | None = None
 
     def is_in(self, names):
-        return self.part in names or self.name in names
+        return any(word in names for word in self.words)
+
+    @property
+    def words(self):
+        """The last one names this suite alone, even if its part has the same name."""
+        return self.part, self.name, f"{self.part}/{self.name}"
 
     @property
     def estimate(self):

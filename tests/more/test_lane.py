@@ -79,6 +79,10 @@ class Repository(unittest.TestCase):
         self.write(suites.RESULTS, f"a {self.commit()} 60\nb {self.first} 60\nc 0badc0de 60\n")
         self.assertEqual(self.chosen(), "cba")
 
+    def test_a_suite_with_the_name_of_its_part_can_be_chosen_alone(self):
+        self.write("tests/more/parts.txt", "a make a b\nthree make c\n")
+        self.assertEqual([self.chosen("a"), self.chosen("a/a")], ["ab", "a"])
+
     def test_a_choice_of_nothing_is_an_error(self):
         for word in ["--minutes=0", "--since=nothing", "d"]:
             self.assertRaises(SystemExit, self.chosen, word)
