@@ -154,7 +154,7 @@ fn second_faults_lose_no_message_and_leave_no_dead_end() {
 fn takeovers_make_no_second_master_and_leave_no_tail_behind() {
     check(
         (schedule::cluster, takeovers::play),
-        4,
+        3,
         &["lost master promoted", "consumer rewound", "replace done", "host remove done"],
     );
 }

@@ -13,11 +13,14 @@ pub fn play(world: &mut World, seed: u64) -> Checked {
         unwatched_predecessor,
         stalled_predecessor,
         reader_ahead,
+        promoted_back,
         second_operator,
         lost_leaver,
         forked_leaver,
         unwatched_leaver,
         replacement,
+        forked_group,
+        resending_heir,
     ];
     play_one(world, seed, &stories)
 }
@@ -62,21 +65,52 @@ fn stalled_predecessor(world: &mut World, Pair { group, master, slave }: &Pair) 
     Ok(())
 }
 
-/// The consumer has read what only the master's page cache had, and rests until the heir has stored more.
-fn reader_ahead(world: &mut World, Pair { group, master, slave }: &Pair) -> Checked {
+fn stale_promotion(group: &str) -> Command {
+    Command::Promote { group: group.parse().unwrap(), accept_stale: true }
+}
+
+/// Boots a host whose member of a group stays stopped.
+fn boot_without(world: &mut World, at: usize, group: &str) {
+    world.boot(at);
+    world.unit_mut(at, group).is_held = true;
+}
+
+/// Crashes a master whose consumer has read what only its page cache had. That consumer then rests.
+fn crash_behind_reader(world: &mut World, master: usize) -> Checked {
     world.has_slow_slaves = true;
     world.run(1)?;
-    world.switch_off(*master, false);
+    world.switch_off(master, false);
     (world.has_slow_slaves, world.clients.is_consumer_paused) = (false, true);
-    if world.hosts.len() == 2 {
-        world.boot(*master);
-        world.unit_mut(*master, group).is_held = true;
-    }
-    world.run(10)?;
-    ensure(world.command(*slave, &promotion(group), 0), "the slave of a crashed master is not promoted")?;
+    Ok(())
+}
+
+/// Lets the consumer go on when the next master has stored more than it has read.
+fn read_late(world: &mut World) -> Checked {
     world.run(60)?;
     world.clients.is_consumer_paused = false;
     world.run(1)
+}
+
+fn reader_ahead(world: &mut World, Pair { group, master, slave }: &Pair) -> Checked {
+    crash_behind_reader(world, *master)?;
+    if world.hosts.len() == 2 {
+        boot_without(world, *master, group);
+    }
+    world.run(10)?;
+    ensure(world.command(*slave, &promotion(group), 0), "the slave of a crashed master is not promoted")?;
+    read_late(world)
+}
+
+/// The heir of a crashed master never starts, and that master is promoted again.
+fn promoted_back(world: &mut World, Pair { group, master, slave }: &Pair) -> Checked {
+    crash_behind_reader(world, *master)?;
+    world.run(10)?;
+    world.unit_mut(*slave, group).is_held = true;
+    ensure(world.command(*slave, &promotion(group), 0), "the slave of a crashed master is not promoted")?;
+    world.boot(*master);
+    world.run(10)?;
+    ensure(world.command(*master, &stale_promotion(group), 0), "a former master is not promoted again")?;
+    read_late(world)
 }
 
 fn second_operator(world: &mut World, Pair { group, master, slave }: &Pair) -> Checked {
@@ -126,4 +160,37 @@ fn replacement(world: &mut World, Pair { group, master, slave }: &Pair) -> Check
     ensure(world.run_until(2 * LIMIT, |world| !world.members().contains(slave))?, "a host does not leave")?;
     let is_alone = world.ask(*master, *master, group).is_some_and(|it| it.waits_for == 1);
     ensure(is_alone, "a host leaves while a master waits for its slave")
+}
+
+/// Begins to remove a group, whose master then goes on without messages that only the slave has. The slave's host is off.
+fn fork_in_removal(world: &mut World, Pair { group, master, slave }: &Pair) -> Checked {
+    let removal = Command::RemoveGroup { group: group.parse().unwrap(), leave_unread: false };
+    ensure(world.command(*master, &removal, 0), "a group does not begin to leave")?;
+    world.clients.is_consumer_paused = true;
+    world.run(1)?;
+    world.switch_off(*master, false);
+    world.switch_off(*slave, true);
+    world.boot(*master);
+    world.clients.is_consumer_paused = false;
+    world.run(60)
+}
+
+fn forked_group(world: &mut World, pair @ Pair { group, slave, .. }: &Pair) -> Checked {
+    fork_in_removal(world, pair)?;
+    boot_without(world, *slave, group);
+    world.run(40)
+}
+
+/// The slave of a group that leaves is promoted before it has sent its tail again.
+fn resending_heir(world: &mut World, pair @ Pair { group, master, slave }: &Pair) -> Checked {
+    fork_in_removal(world, pair)?;
+    world.boot(*slave);
+    if world.run_until(LIMIT, |world| !world.hosts[*slave].units[group].store.resend.is_empty())? {
+        world.switch_off(*master, true);
+        boot_without(world, *master, group);
+        world.run(10)?;
+        ensure(world.command(*slave, &stale_promotion(group), 0), "a slave that resends is not promoted")?;
+        world.unit_mut(*master, group).is_held = false;
+    }
+    world.run(40)
 }

@@ -102,16 +102,31 @@ fn a_group_is_removed_only_when_its_slave_has_sent_everything() {
     sweep(begin, goes_on, |scene| slave(scene).warnings.clear());
 }
 
+/// Returns the replacement of vm3, whose master has a successor.
+fn replacement() -> Scene {
+    let aim = Aim::Replace { host: vm(3), by: vm(4), address: "10.0.0.4".parse().unwrap(), moves: Vec::new() };
+    let promotion = Operation::Promote { group: "broker-c".parse().unwrap(), to: Some(vm(1)), is_lost: false };
+    let mut scene = three_hosts(Some(aim), Edit::Operation(promotion));
+    scene.instance(1, "broker-c").role = Role::Master;
+    scene
+}
+
 #[test]
 fn a_running_host_is_replaced_only_when_its_slave_has_sent_everything() {
-    let begin = || {
-        let aim = Aim::Replace { host: vm(3), by: vm(4), address: "10.0.0.4".parse().unwrap(), moves: Vec::new() };
-        let promotion = Operation::Promote { group: "broker-c".parse().unwrap(), to: Some(vm(1)), is_lost: false };
-        let mut scene = three_hosts(Some(aim), Edit::Operation(promotion));
-        scene.instance(1, "broker-c").role = Role::Master;
-        resending(scene)
-    };
-    sweep(begin, goes_on, |scene| slave(scene).warnings.clear());
+    sweep(|| resending(replacement()), goes_on, |scene| slave(scene).warnings.clear());
+}
+
+/// Its brokers may be starting, and no agent would stop them.
+#[test]
+fn a_host_without_its_agent_is_not_replaced_while_its_nameserver_answers() {
+    for presence in [Presence::Runs, Presence::Silent] {
+        let mut scene = replacement();
+        let mut sighting = Sighting { presence, ..sighting(&scene.hosts[2], false) };
+        sighting.instances.iter_mut().for_each(|it| it.access.listed = Some(false));
+        scene.sightings.insert(vm(3), sighting);
+        scene.hosts[2].unknown_since = Some(scene.now);
+        assert_eq!(goes_on(&mut scene), presence == Presence::Silent, "{presence:?}: {:?}", scene.after(0));
+    }
 }
 
 #[test]
