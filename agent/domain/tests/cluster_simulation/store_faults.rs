@@ -156,8 +156,8 @@ fn expired_master(world: &mut World, Pair { master, slave, .. }: &Pair) -> Check
     world.run(45)
 }
 
-/// The master boots with a copy of its store that is older than the retention.
-fn expired_copy(world: &mut World, Pair { group, master, .. }: &Pair) -> Checked {
+/// The master boots with a copy of its store that is older than the retention. A power loss may have made its slave stale.
+fn expired_copy(world: &mut World, Pair { group, master, slave }: &Pair) -> Checked {
     let length = world.unit_mut(*master, group).store.log.len();
     world.retention = Some(Duration::from_secs(120));
     world.run(90)?;
@@ -168,6 +168,10 @@ fn expired_copy(world: &mut World, Pair { group, master, .. }: &Pair) -> Checked
     store.cut(length);
     store.clamp_offsets();
     world.event(*master, "expired copy");
+    if world.random.bool() {
+        world.switch_off(*slave, false);
+        world.boot(*slave);
+    }
     world.boot(*master);
     world.run(20)
 }
