@@ -155,7 +155,7 @@ fn takeovers_make_no_second_master_and_leave_no_tail_behind() {
     check(
         (schedule::cluster, takeovers::play),
         3,
-        &["lost master promoted", "consumer rewound", "replace done", "host remove done"],
+        &["lost master promoted", "consumer rewound", "replace done", "host remove done", "heir resends"],
     );
 }
 

@@ -190,6 +190,7 @@ fn resending_heir(world: &mut World, pair @ Pair { group, master, slave }: &Pair
         boot_without(world, *master, group);
         world.run(10)?;
         ensure(world.command(*slave, &stale_promotion(group), 0), "a slave that resends is not promoted")?;
+        world.event(*slave, "heir resends");
         world.unit_mut(*master, group).is_held = false;
     }
     world.run(40)
