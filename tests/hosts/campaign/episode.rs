@@ -49,6 +49,8 @@ pub struct Run<'l> {
     proxied: Option<ProxiedClients>,
     past: Option<Past>,
     faults: Faults,
+    /// How many faults have taken effect.
+    pub fault_count: usize,
     groups: Vec<&'static str>,
     operator: Operator,
     terminals: Vec<Terminal>,
@@ -75,6 +77,7 @@ impl<'l> Run<'l> {
             proxied,
             past,
             faults,
+            fault_count: 0,
             groups: groups.to_vec(),
             operator,
             terminals: Vec::new(),
@@ -190,6 +193,7 @@ impl<'l> Run<'l> {
         }
         if took_effect {
             self.recorder.note_at(at, &format!("BEGIN {}", step.words()));
+            self.fault_count += usize::from(step.action.is_fault());
         }
         took_effect
     }

@@ -52,6 +52,8 @@ struct Campaign {
     seed: u64,
     schedule: Schedule,
     time: Duration,
+    /// The run goes on after its time until it has had so many faults.
+    faults: usize,
     folder: PathBuf,
     commit: String,
 }
@@ -97,6 +99,7 @@ impl Campaign {
         if is_by_hand && !["2m-2s-sync", "2m-2s-async"].contains(&mode) {
             return Err("BY_HAND needs the mode 2m-2s-sync or 2m-2s-async".to_owned());
         }
+        let faults = number("FAULTS", if script.is_some() || is_by_hand { 0 } else { 25 }) as usize;
         let shape = cluster.shape();
         let mut schedule = match script {
             Some(script) => script,
@@ -113,7 +116,7 @@ impl Campaign {
         let release = cluster.release.as_ref().map(|it| format!("-{it}")).unwrap_or_default();
         let name = format!("{mode}-{version}-{seed}{release}{}", if is_by_hand { "-by-hand" } else { "" });
         let folder = root().join("target/campaign").join(name);
-        Ok(Self { cluster, seed, schedule, time: minutes("MINUTES", 60), folder, commit: product_commit() })
+        Ok(Self { cluster, seed, schedule, time: minutes("MINUTES", 60), faults, folder, commit: product_commit() })
     }
 
     /// Runs a schedule on a new cluster, and writes its history, page and logs into a folder. Returns what ran, and the
@@ -128,10 +131,11 @@ impl Campaign {
             // Under hand-written units, an emptied store would take the messages of the earlier episodes with it.
             let needs_new_cluster =
                 self.cluster.is_by_hand && number > 1 && steps.iter().any(|it| it.action == Action::EmptiedStore);
-            if !is_whole || needs_new_cluster || began.elapsed() > self.time || folder.join("stop").exists() {
+            let has_had_enough = began.elapsed() > self.time && run.fault_count >= self.faults;
+            if !is_whole || needs_new_cluster || has_had_enough || folder.join("stop").exists() {
                 break;
             }
-            println!("episode {number}, after {} s", began.elapsed().as_secs());
+            println!("episode {number}, after {} s and {} faults", began.elapsed().as_secs(), run.fault_count);
             // A step that the lab cannot carry out fails the run, but must not cost its history.
             is_whole = catch_unwind(AssertUnwindSafe(|| run.episode(steps))).unwrap_or_else(|_| {
                 run.note_failed_step();
