@@ -15,10 +15,11 @@ use crate::{
 };
 use futures_util::future::join_all;
 use rocketmq_agent_domain::{
-    desired::{Desired, ExpectedBroker, Instance, Partner},
+    admission::elected::has_strayed,
+    desired::{Desired, Instance, Partner},
     health::{
         cluster::ClusterReport,
-        deadlock::{self, Deadlock},
+        deadlock::{self, Deadlock, Tenure},
         disk,
         facts::MemberFacts,
         finding::HEIR_UNFIT,
@@ -221,7 +222,7 @@ impl ProcessTask for CandidateWatch {
 #[derive(Default)]
 pub(super) struct DeadlockWatch {
     began: Option<Instant>,
-    of_master: Deadlock,
+    of_master: Tenure,
     of_slave: Deadlock,
 }
 
@@ -231,33 +232,39 @@ impl ProcessTask for DeadlockWatch {
     }
 
     async fn pass(&mut self, jvm: &Jvm, _: &Goal, instance: &Instance) -> anyhow::Result<Next> {
-        let Some(reason) = instance.broker.as_ref().and_then(|it| self.reason(jvm, it)) else { return Ok(Next::Event) };
+        let Some(reason) = self.reason(jvm, instance).await? else { return Ok(Next::Event) };
         let hosts = jvm.inputs.peers.others().await;
         let all = hosts.values().filter_map(Fact::known).flat_map(|host| &host.instances);
         if deadlock::may_restart(all.filter(|it| it.instance == jvm.name).map(|it| it.state)) {
             jvm.restart(reason);
-            self.of_master = Deadlock::default();
+            self.of_master = Tenure::default();
         }
         Ok(Next::Event)
     }
 }
 
 impl DeadlockWatch {
-    fn reason(&mut self, jvm: &Jvm, expected: &ExpectedBroker) -> Option<Reason> {
+    async fn reason(&mut self, jvm: &Jvm, instance: &Instance) -> anyhow::Result<Option<Reason>> {
+        let Some(expected) = &instance.broker else { return Ok(None) };
         let (members, now) = (jvm.fact(|it| it.members.clone()), self.began.get_or_insert_with(Instant::now).elapsed());
-        let state = members.as_ref().and_then(MemberFacts::state);
-        let master = state.and_then(|it| deadlock::awaited_master(it, &expected.client_address.to_string()));
+        let (state, own) = (members.as_ref().and_then(MemberFacts::state), expected.client_address.to_string());
+        let master = state.and_then(|it| deadlock::awaited_master(it, &own));
         let is_due = self.of_slave.lasts(master.is_some(), now);
-        if self.of_master.lasts(members.as_ref().is_some_and(deadlock::blocks_sends), now) {
-            return Some(Reason::Deadlock);
+        if self.of_master.has_failed(&own, members.as_ref(), now) {
+            return Ok(Some(Reason::Deadlock));
         }
-        let master = master.filter(|_| is_due)?;
+        let Some(master) = master.filter(|_| is_due) else { return Ok(None) };
         // A slave may catch up for hours, and the list of sockets is long.
         self.of_slave = Deadlock::default();
-        let (sockets, slaves) = (Sockets::of(jvm.pid), expected.others().into_iter());
-        let mut links = slaves
-            .filter(|it| it.client_address.to_string() != *master)
-            .flat_map(|it| sockets.established(it.ha_address));
-        links.any(|it| it.file_of(jvm.pid).is_some()).then_some(Reason::FollowsSlave)
+        let (master, slaves): (Vec<_>, Vec<_>) =
+            expected.others().into_iter().partition(|it| it.client_address.to_string() == *master);
+        let sockets = Sockets::of(jvm.pid);
+        if slaves.iter().flat_map(|it| sockets.established(it.ha_address)).any(|it| it.file_of(jvm.pid).is_some()) {
+            return Ok(Some(Reason::FollowsSlave));
+        }
+        let Some(master) = master.first() else { return Ok(None) };
+        let (own, _) = jvm.broker(instance, TIMEOUT).epochs().await?;
+        let (of_master, _) = Broker::new(&jvm.client, master.address.to_string(), TIMEOUT).epochs().await?;
+        Ok(has_strayed(&own, &of_master).then_some(Reason::OtherEpoch))
     }
 }

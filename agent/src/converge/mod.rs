@@ -9,6 +9,7 @@ pub mod fencing;
 pub mod metadata;
 mod namesrvs;
 mod process;
+mod recount;
 mod redelivery;
 pub mod storage;
 
@@ -109,6 +110,9 @@ fn tasks_of(jvm: &Jvm, report: &InstanceReport, fenced: &watch::Sender<fences::R
     // A process that the agent did not start gets fences, and nothing else.
     if !report.foreign && report.role == Role::Namesrv {
         jvm.spawn(tasks, table::ACTING, namesrvs::acting::ActingMasters);
+    }
+    if !report.foreign && report.role == Role::Controller {
+        jvm.spawn(tasks, table::RECOUNT, recount::RecountWatch::default());
     }
     if !report.foreign && report.role.is_broker() {
         jvm.spawn(tasks, table::ACKS, acks::AckWatch::new(signals.clone()));

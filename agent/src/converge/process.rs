@@ -30,12 +30,17 @@ pub(super) struct Jvm {
 }
 
 impl Jvm {
-    /// Reads from what the probe found, if this process is a broker.
+    /// Reads from what the probe found of this process.
+    pub fn service<T>(&self, read: impl FnOnce(&ServiceFacts) -> Option<T>) -> Option<T> {
+        read(&self.inputs.services.borrow().get(&self.name).filter(|service| service.pid == self.pid)?.facts)
+    }
+
+    /// Does the same if this process is a broker.
     pub fn fact<T>(&self, read: impl FnOnce(&BrokerFacts) -> Option<T>) -> Option<T> {
-        match &self.inputs.services.borrow().get(&self.name).filter(|service| service.pid == self.pid)?.facts {
+        self.service(|facts| match facts {
             ServiceFacts::Broker(facts) => read(facts),
             _ => None,
-        }
+        })
     }
 
     /// Reads from the loop's last report of this process.

@@ -2,10 +2,18 @@
 //! brokers are judged by the answers.
 
 use super::{TIMEOUT, answers::is_answer};
-use crate::rocketmq::remoting::{Client, Controller, ControllerMetadata, SyncState};
+use crate::{
+    host::untrusted,
+    rocketmq::remoting::{Client, Controller, ControllerMetadata, SyncState},
+};
 use futures_util::future::join_all;
-use rocketmq_agent_domain::{desired::Desired, health::facts::ControllerFacts, vocabulary::Fact};
+use rocketmq_agent_domain::{
+    desired::{Desired, launch::Launch, logback},
+    health::facts::ControllerFacts,
+    vocabulary::Fact,
+};
 use std::{collections::BTreeMap, net::SocketAddr};
+use tokio::task::spawn_blocking;
 
 #[derive(Default)]
 pub(super) struct Controllers {
@@ -51,7 +59,7 @@ impl Controllers {
     }
 
     /// Returns what the controller at this address says, beside what the others say, and whether it answered at all.
-    pub fn facts(&self, own: SocketAddr) -> (Fact<ControllerFacts>, bool) {
+    pub fn facts(&self, own: SocketAddr, failed_applies: Option<u64>) -> (Fact<ControllerFacts>, bool) {
         let leader = |said: &Fact<ControllerMetadata>| match said {
             Fact::Known(said) => Fact::Known(said.leader.clone()),
             Fact::Unknown(why) => Fact::Unknown(why.clone()),
@@ -60,7 +68,10 @@ impl Controllers {
             Some((Fact::Unknown(why), answered)) => (Fact::Unknown(why.clone()), *answered),
             Some((Fact::Known(said), _)) => {
                 let leaders = self.said.iter().map(|(address, (said, _))| (*address, leader(said))).collect();
-                (Fact::Known(ControllerFacts { is_leader: said.is_leader, leaders, own: Some(own) }), true)
+                (
+                    Fact::Known(ControllerFacts { is_leader: said.is_leader, leaders, own: Some(own), failed_applies }),
+                    true,
+                )
             }
             None => (Fact::Unknown(text!("it was not asked", "还没有问它")), false),
         }
@@ -71,6 +82,13 @@ impl Controllers {
         let others = self.said.iter().filter(|(address, (said, _))| **address != own && said.known().is_some());
         others.count() * 2 > self.said.len()
     }
+}
+
+/// Returns how often a controller has failed to apply its log. Call it after the controller has answered: until its start
+/// has emptied the file, that tells of the process before.
+pub(super) async fn failed_applies(launch: &Launch) -> Option<u64> {
+    let path = logback::failed_applies(launch)?;
+    spawn_blocking(move || untrusted::file(&path)?.metadata()).await.ok()?.ok().map(|it| it.len())
 }
 
 #[cfg(test)]

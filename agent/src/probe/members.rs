@@ -26,15 +26,16 @@ pub(super) async fn ask(
     );
     let state = controllers.states.get(expected.group.as_str());
     let sync = elections.by_controllers.then(|| match state {
-        Some(Fact::Known(state)) => Fact::Known(state.into()),
+        Some(Fact::Known(state)) => Fact::Known(SyncState::from(state)),
         Some(Fact::Unknown(why)) => Fact::Unknown(why.clone()),
         None => Fact::Unknown(text!("the controllers have not been asked", "没有询问过 controller")),
     });
     let epochs = async {
         let address = expected.client_address.to_string();
-        let state = state?.known().filter(|it| SyncState::from(*it).has_no_heir_for(&address))?;
+        let of_controllers = state?.known()?.master_epoch?;
+        let group = sync.as_ref()?.known().filter(|it| it.master.as_ref() == Some(&address))?;
         let (epochs, leads) = own.epochs().await.ok()?;
-        Some(Epochs { own: epochs.last()?.epoch, of_controllers: state.master_epoch?, leads })
+        Some(Epochs { own: epochs.last()?.epoch, of_controllers, leads, has_heir: group.has_heir_for(&address) })
     };
     let (others, epochs) = join(asked, epochs).await;
     Some(MemberFacts { others: others.into_iter().collect(), sync, epochs })

@@ -289,7 +289,8 @@ impl Prober {
     ) -> InstanceAnswers {
         let Some(expected) = &instance.broker else {
             if instance.launch.role == Role::Controller {
-                let (facts, answered) = controllers.facts(instance.address);
+                let failures = super::controllers::failed_applies(&instance.launch).await;
+                let (facts, answered) = controllers.facts(instance.address, failures);
                 return InstanceAnswers {
                     facts: ServiceFacts::Controller(facts),
                     config: None,
@@ -378,7 +379,7 @@ impl Prober {
     ) -> InstanceAnswers {
         let is_new = || is_new(self.tracks.get(&instance.launch.instance), pid, Instant::now());
         let (lacks, answered) = namesrvs.facts(&self.client, instance.address, desired, is_new).await;
-        let inside = instance.launch.controller_inside().map(|address| controllers.facts(address).0);
+        let inside = instance.launch.controller_inside().map(|address| controllers.facts(address, None).0);
         InstanceAnswers { facts: ServiceFacts::Namesrv(lacks, inside), config: None, answered, is_kept: false }
     }
 }

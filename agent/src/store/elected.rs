@@ -34,6 +34,7 @@ use tokio::sync::watch;
 const FILES: [&str; 2] = [IDENTITY, EPOCHS];
 const IDENTITY: &str = "brokerIdentity";
 pub(super) const EPOCHS: &str = "epochFileCheckpoint";
+const EPOCHS_COPY: &str = "epochFileCheckpoint.bak";
 /// A converted broker builds its queues again over so many bytes at the end of its log.
 const REBUILT: u64 = 1 << 20;
 /// Pause between two checks.
@@ -56,6 +57,22 @@ pub fn id(store: &Path) -> io::Result<Option<u64>> {
 /// Returns whether a broker with controllers has run on a store, or is about to.
 pub fn has_epochs(store: &Path) -> Result<bool, files::FileError> {
     presence::known(&store.join(EPOCHS))
+}
+
+/// Returns the epochs that a broker would read from a store. It falls back on the copy of a torn file.
+///
+/// # Errors
+/// A file cannot be read.
+pub fn epochs(store: &Path) -> io::Result<Vec<Epoch>> {
+    match read_epochs(&store.join(EPOCHS))? {
+        Some(epochs) => Ok(epochs),
+        None => read_epochs(&store.join(EPOCHS_COPY)).map(Option::unwrap_or_default),
+    }
+}
+
+fn read_epochs(file: &Path) -> io::Result<Option<Vec<Epoch>>> {
+    let text = untrusted::if_there(untrusted::read(file, 1 << 20))?.unwrap_or_default();
+    Ok(parse_epochs(&String::from_utf8_lossy(&text)))
 }
 
 /// Removes the id, so that the broker joins its group as a new member.
@@ -88,8 +105,7 @@ pub fn set_epochs(store: &StoreIdentity, epochs: &[Epoch]) -> anyhow::Result<()>
 /// # Errors
 /// A file cannot be read or written.
 pub(super) fn cover_log(store: &Path, commit_log: &Path) -> anyhow::Result<()> {
-    let text = untrusted::if_there(untrusted::read(&store.join(EPOCHS), 1 << 20))?.unwrap_or_default();
-    let epochs = parse_epochs(&String::from_utf8_lossy(&text)).unwrap_or_default();
+    let epochs = read_epochs(&store.join(EPOCHS))?.unwrap_or_default();
     let Some(first) = epochs.first().filter(|it| it.epoch > 0) else { return Ok(()) };
     if Files::open(commit_log)?.min().is_some_and(|min| epochs.len() == 1 || first.start_offset > min) {
         write_epochs(store, &[&[Epoch::default()], &epochs[..]].concat())?;
@@ -110,7 +126,7 @@ fn parse_epochs(text: &str) -> Option<Vec<Epoch>> {
 fn write_epochs(root: &Path, epochs: &[Epoch]) -> anyhow::Result<()> {
     // The second line is a checksum, and 0 stands for none (`CheckpointFile.read`).
     let lines: String = epochs.iter().map(|it| format!("{}-{}\n", it.epoch, it.start_offset)).collect();
-    remove(root, &["epochFileCheckpoint.bak"])?;
+    remove(root, &[EPOCHS_COPY])?;
     Ok(files::write_file(&root.join(EPOCHS), format!("{}\n0\n{lines}", epochs.len()).as_bytes(), 0o640, None)?)
 }
 

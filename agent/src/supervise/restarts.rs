@@ -3,7 +3,7 @@
 
 use rocketmq_agent_domain::{
     admission::finding::STORE_SHRANK,
-    health::finding::LEASE_ENDED,
+    health::finding::{LEASE_ENDED, RECOUNT},
     vocabulary::{Cause, InstanceName},
 };
 use std::{
@@ -37,6 +37,9 @@ pub enum Reason {
     CutFile,
     Deadlock,
     FollowsSlave,
+    OtherEpoch,
+    /// A controller has applied entries of its log again.
+    Recount,
     /// Until the clock has caught up, a slave copies no topics or offsets, and an idle one sends no heartbeats.
     ClockWentBack {
         replicates: bool,
@@ -68,6 +71,8 @@ impl Reason {
             | Self::CutFile
             | Self::ClockWentBack { replicates: false }
             | Self::FollowsSlave
+            | Self::OtherEpoch
+            | Self::Recount
             | Self::Deadlock => Urgency::Stop,
             Self::QueuesDiffer(_) | Self::TimersAhead(_) | Self::ClockWentBack { replicates: true } => Urgency::Turn,
         }
@@ -87,8 +92,10 @@ impl fmt::Display for Reason {
             Self::OtherBranch => f.write_str("its log is on another branch than its master's"),
             Self::Retention => f.write_str("its master has deleted the next message that it needs"),
             Self::CutFile => f.write_str("a file of its log is cut while it has it open"),
-            Self::Deadlock => f.write_str("it ignores the controllers, and its group takes no sends"),
+            Self::Deadlock => f.write_str("it does not do what the controllers have decided"),
             Self::FollowsSlave => f.write_str("it copies from another slave, and so never gets in sync"),
+            Self::OtherEpoch => f.write_str("its master does not know its last epoch, so it never gets in sync"),
+            Self::Recount => f.write_str(&RECOUNT.with(&[]).what),
             Self::ClockWentBack { .. } => f.write_str("its periodic work has stopped since the clock went back"),
             Self::QueuesDiffer(cause) | Self::TimersAhead(cause) => f.write_str(&cause.what),
         }

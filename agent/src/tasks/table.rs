@@ -93,6 +93,10 @@ jobs! {
     /// Lets it name slaves in the place of lost masters.
     ACTING: "acting", Safeguard, Pause, 1_000..=60_000;
 
+    // For a running controller.
+    /// Restarts it if it has counted elections twice.
+    RECOUNT: "recount", Safeguard, Pause, 1_000..=10_000;
+
     // For the host.
     /// Asks all instances and NameServers. Its rounds wake most other tasks.
     PROBE: "probe", Guard, Continue, 1_000..=1_000;

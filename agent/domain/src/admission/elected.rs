@@ -66,6 +66,18 @@ impl Epoch {
     }
 }
 
+/// Returns whether a log lists an epoch that the controllers have not counted. A broker that starts on it takes its role,
+/// but its store does not: a slave does not replicate, and a master neither begins an epoch nor reads where its queues
+/// end (5.5.0 `AutoSwitchHAService.changeToMaster`).
+pub fn is_ahead(epochs: &[Epoch], counted: Option<u32>) -> bool {
+    epochs.last().zip(counted).is_some_and(|(last, counted)| last.epoch > counted)
+}
+
+/// Returns whether a slave's last epoch is unknown to its master. Only its next start gives it the master's epochs.
+pub fn has_strayed(own: &[Epoch], of_master: &[Epoch]) -> bool {
+    !of_master.is_empty() && own.last().is_some_and(|last| !of_master.contains(last))
+}
+
 /// Returns where the first master after the epoch `known` began. A log without that epoch has been cut or founded anew,
 /// and only its last election counts. The founder has epoch 1, and succeeds nobody, unless `known` is
 /// [`Epoch::OPEN`]: an unlisted election may hide behind that epoch.
@@ -111,6 +123,13 @@ mod tests {
 
     fn other(is_alive: bool, is_master: bool) -> Known {
         Known { id: 2, host: Some(vm2()), is_alive, is_master }
+    }
+
+    #[test]
+    fn a_slave_has_strayed_if_its_master_lacks_its_last_epoch() {
+        let [old, high, new] = [(2, 0), (602, 70), (4, 90)].map(|(epoch, start_offset)| Epoch { epoch, start_offset });
+        assert!(has_strayed(&[old, high], &[Epoch::default(), new]));
+        assert!(!has_strayed(&[old], &[old, new]) && !has_strayed(&[], &[new]) && !has_strayed(&[old], &[]));
     }
 
     #[test]

@@ -49,6 +49,11 @@ findings! {
     STILL_MASTER: "waits-for-election",
         "the controllers still list its previous process as the master", "wait: they notice its end within 20 s"
         => "controller 仍然把它的上一个进程当作主节点", "等待：它们会在 20 秒内发现该进程已结束";
+    MASTER_AHEAD: "waits-for-election",
+        "its master on {host} has seen more elections than the controllers count, and must be elected again",
+        "wait until that master has restarted, or run `rocketmq-agent explain` on {host}"
+        => "它在 {host} 上的主节点见过的选举多于 controller 的记录，必须重新当选",
+        "等待那个主节点重启，或在 {host} 上运行 `rocketmq-agent explain`";
     WAITS_TO_LEAVE_SET: "waits-for-election",
         "it may lack messages, and the controllers still count it as in sync", "wait: its master reports the change within a minute"
         => "它可能缺少消息，而 controller 仍然认为它是同步的", "等待：它的主节点会在一分钟内报告变化";

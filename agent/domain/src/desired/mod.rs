@@ -8,7 +8,7 @@ pub mod folders;
 pub mod java_options;
 pub mod launch;
 pub mod listeners;
-mod logback;
+pub mod logback;
 pub mod memory;
 mod rendered;
 mod seats;

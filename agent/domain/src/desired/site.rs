@@ -94,7 +94,10 @@ impl<'t> Site<'t> {
         let mut arguments =
             self.arguments(&part, &folders, with_room_for_threads(share, part.role, settings), settings);
         // Not in the fingerprint either, so that a new agent restarts nothing for them.
-        arguments.splice(1..1, logback::option(self.version(&part), part.role));
+        let logging = (part.role == Role::Controller).then(|| logback::of_controller(&folders));
+        let rendered = logging.as_ref().map(|(path, _)| path.as_path());
+        arguments.splice(1..1, logback::option(self.version(&part), part.role, rendered));
+        files.extend(logging.map(|(path, text)| RenderedFile::new(path, text)));
         arguments.splice(1..1, java_options::locking(part.role, self.facts.java.release));
         arguments.splice(1..1, tls::proxy_option(&settings.java_options).filter(|_| part.role == Role::Proxy));
         let mut launch = self.launch(&part, &folders, arguments, fingerprint);

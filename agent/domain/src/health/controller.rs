@@ -27,6 +27,7 @@ pub(super) fn judge_controller(facts: &ControllerFacts, report: &mut InstanceRep
         let named = named.into_iter().map(String::as_str).collect::<Vec<_>>().join(" and ");
         findings.reasons.push(finding::LEADERS_DIFFER.with(&[("named", &named)]));
     }
+    findings.reasons.extend(facts.recounts().map(|_| finding::RECOUNT.with(&[])));
 }
 
 #[cfg(test)]
@@ -44,6 +45,10 @@ mod tests {
 
     /// Judges a controller that runs as its own instance, or inside a NameServer that answers.
     fn judged(inside: bool, leaders: [Fact<Option<&str>>; 3]) -> InstanceReport {
+        with_failures(inside, leaders, 0)
+    }
+
+    fn with_failures(inside: bool, leaders: [Fact<Option<&str>>; 3], failures: u64) -> InstanceReport {
         let mut text = "[cluster]\nmode = \"controller\"\n[rocketmq]\nversion = \"5.5.0\"\n".to_owned();
         text += if inside { "[controller]\nin_namesrv = true\n" } else { "" };
         for host in 1..=3 {
@@ -63,6 +68,7 @@ mod tests {
             is_leader: leaders[0] == Fact::Known(Some("10.0.0.1:9879")),
             leaders: desired.controllers.iter().copied().zip(leaders.map(said)).collect(),
             own: Some(instance.launch.controller_inside().unwrap_or(instance.address)),
+            failed_applies: Some(failures),
         };
         let running = ProcessState::Running { pid: 7, started_at: Timestamp(1), fingerprint: String::new() };
         let facts = match inside {
@@ -77,6 +83,14 @@ mod tests {
         let own = || Fact::Known(Some("10.0.0.1:9879"));
         assert!(judged(false, [own(), Fact::Known(None), Fact::Known(None)]).reasons[0].fix.contains("--now"));
         assert!(judged(false, [own(), own(), Fact::Known(None)]).is_ready());
+    }
+
+    #[test]
+    fn only_a_follower_is_not_ready_after_it_has_failed_to_apply_its_log() {
+        let follower = || [(); 3].map(|()| Fact::Known(Some("10.0.0.2:9879")));
+        let leader = || [(); 3].map(|()| Fact::Known(Some("10.0.0.1:9879")));
+        assert_eq!(with_failures(false, follower(), 1).reasons[0].id, "controller-recount");
+        assert!(with_failures(false, follower(), 0).is_ready() && with_failures(false, leader(), 1).is_ready());
     }
 
     #[test]

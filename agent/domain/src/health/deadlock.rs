@@ -7,17 +7,19 @@
 //! again (DLedger 0.3.2 `StateMachineCaller.doCommitted`). If it later leads, the brokers learn epochs that no other
 //! controller has. Only a restart makes a broker forget them.
 //!
-//! The rule judges the effect, because a broker does not list an epoch that follows one without messages, nor any epoch
-//! of its in-sync set.
+//! A broker does not list an epoch that follows one without messages, nor any epoch of its in-sync set. So the rules also
+//! judge the effect alone.
 
 use super::{
-    facts::{MemberFacts, SyncState},
+    facts::{Epochs, MemberFacts, SyncState},
     report::State,
 };
 use std::time::Duration;
 
 /// An ordinary election looks the same for some seconds, and a master drops a lost slave within 25 s.
 const PATIENCE: Duration = Duration::from_secs(45);
+/// A member that lists too high an epoch never recovers by itself, but its slave may only be slow to answer.
+const BRIEF: Duration = Duration::from_secs(5);
 
 /// Since when one process has looked stuck.
 #[derive(Debug, Clone, Copy, Default)]
@@ -31,10 +33,37 @@ impl Deadlock {
     }
 }
 
-/// Returns whether an elected member without an heir does not become the master, or does not drop a lost slave. A slave
-/// that only the controllers miss may still replicate.
-pub fn blocks_sends(members: &MemberFacts) -> bool {
-    let Some((epochs, state)) = members.epochs.zip(members.state()) else { return false };
+/// What the looks at one process have found about its time as the elected member.
+#[derive(Debug, Clone, Copy, Default)]
+pub struct Tenure {
+    blockade: Deadlock,
+    /// It was seen while it was not elected, and has not been seen to lead in a counted epoch since.
+    is_new: bool,
+}
+
+impl Tenure {
+    /// Takes in a look at `member`, and returns whether it must restart.
+    ///
+    /// One that is elected while it is ahead must do so at once. It either
+    /// ignores the election, or takes sends that consumers could miss.
+    pub fn has_failed(&mut self, member: &str, members: Option<&MemberFacts>, now: Duration) -> bool {
+        let epochs = members.and_then(|it| it.epochs);
+        let is_ahead = epochs.is_some_and(Epochs::are_ahead);
+        if members.and_then(MemberFacts::state).is_some_and(|it| it.master.as_deref() != Some(member)) {
+            self.is_new = true;
+        } else if !is_ahead && epochs.is_some_and(|it| it.leads) {
+            self.is_new = false;
+        }
+        let has_lasted = self.blockade.lasts(members.is_some_and(blocks_sends), now);
+        has_lasted || is_ahead && (self.is_new || self.blockade.0.is_some_and(|since| now >= since + BRIEF))
+    }
+}
+
+/// Returns whether an elected member does not become the master, or does not drop a lost slave. A slave that only the
+/// controllers miss may still replicate.
+fn blocks_sends(members: &MemberFacts) -> bool {
+    let epochs = members.epochs.filter(|it| !it.has_heir || it.are_ahead());
+    let Some((epochs, state)) = epochs.zip(members.state()) else { return false };
     let mut silent = members.others.iter().filter(|(_, said)| said.known().is_none());
     !epochs.leads || silent.any(|(address, _)| state.in_sync.contains(&address.to_string()))
 }
@@ -58,7 +87,7 @@ pub fn may_restart(others: impl IntoIterator<Item = State>) -> bool {
 #[allow(clippy::unwrap_used)]
 mod tests {
     use super::*;
-    use crate::{health::facts::Epochs, vocabulary::Fact};
+    use crate::vocabulary::Fact;
 
     const OTHER: &str = "10.0.0.2:10911";
 
@@ -69,7 +98,7 @@ mod tests {
         MemberFacts {
             others,
             sync: Some(Fact::Known(state)),
-            epochs: Some(Epochs { own: 1, of_controllers: 3, leads }),
+            epochs: Some(Epochs { own: 1, of_controllers: 3, leads, has_heir: false }),
         }
     }
 
@@ -86,6 +115,31 @@ mod tests {
             assert!(!deadlock.lasts(blocks_sends(&facts), Duration::ZERO));
             assert_eq!(deadlock.lasts(blocks_sends(&facts), PATIENCE), restarts, "{facts:?}");
         }
+    }
+
+    /// Returns the second of the look that restarts the member "a". Each look has the elected member and its listed epoch.
+    fn restart(looks: &[(&str, u32)], in_sync: &[&str]) -> Option<usize> {
+        let mut tenure = Tenure::default();
+        looks.iter().zip(0..).position(|((master, own), at)| {
+            let facts = member(true, in_sync);
+            let state = SyncState { master: Some((*master).to_owned()), ..facts.state().unwrap().clone() };
+            let epochs = facts.epochs.map(|it| Epochs { own: *own, ..it }).filter(|_| *master == "a");
+            let facts = MemberFacts { sync: Some(Fact::Known(state)), epochs, ..facts };
+            tenure.has_failed("a", Some(&facts), Duration::from_secs(at))
+        })
+    }
+
+    #[test]
+    fn a_member_that_is_elected_while_it_is_ahead_restarts_at_once() {
+        assert_eq!(restart(&[("b", 602), ("a", 602)], &[]), Some(1));
+        assert_eq!(restart(&[("b", 2), ("a", 3), ("a", 602)], &[]), None);
+    }
+
+    #[test]
+    fn a_master_that_is_ahead_restarts_only_if_it_waits_for_a_lost_slave() {
+        assert_eq!(restart(&[("a", 602); 60], &[]), None);
+        assert_eq!(restart(&[("a", 602); 60], &[OTHER]), Some(5));
+        assert_eq!(restart(&[("a", 3); 60], &[OTHER]), Some(45));
     }
 
     #[test]

@@ -85,7 +85,7 @@ pub struct MemberFacts {
     pub others: BTreeMap<SocketAddr, Fact<PartnerFacts>>,
     /// What the controllers' leader says of the group (CONTROLLER_GET_SYNC_STATE_DATA); `None` without controllers.
     pub sync: Option<Fact<SyncState>>,
-    /// Asked only of an elected member that nobody could succeed.
+    /// Asked only of the elected member.
     pub epochs: Option<Epochs>,
 }
 
@@ -96,13 +96,19 @@ pub struct Epochs {
     pub of_controllers: u32,
     /// The member says that it is the master.
     pub leads: bool,
+    /// The controllers could elect another member.
+    pub has_heir: bool,
 }
 
 impl Epochs {
-    /// Returns whether the member ignores the controllers, because it obeys only a higher number than its own. A
-    /// controller that catches up can apply an election twice, and the next leader then counts fewer (seen on 5.5.0).
+    /// Returns whether the member lists an epoch that the controllers have not counted.
+    pub(super) fn are_ahead(self) -> bool {
+        self.own > self.of_controllers
+    }
+
+    /// Returns whether a member without an heir ignores the controllers: it obeys only a higher number than its own.
     pub(super) fn are_stuck(self) -> bool {
-        self.own > self.of_controllers || self.own == self.of_controllers && !self.leads
+        !self.has_heir && (self.are_ahead() || self.own == self.of_controllers && !self.leads)
     }
 }
 
@@ -124,9 +130,9 @@ pub struct SyncState {
 }
 
 impl SyncState {
-    /// Returns whether this member is elected, and no other one could be.
-    pub fn has_no_heir_for(&self, member: &str) -> bool {
-        self.master.as_deref() == Some(member) && self.in_sync.intersection(&self.alive).all(|it| it == member)
+    /// Returns whether the controllers could elect another member than this one.
+    pub fn has_heir_for(&self, member: &str) -> bool {
+        self.in_sync.intersection(&self.alive).any(|it| it != member)
     }
 }
 
@@ -138,6 +144,16 @@ pub struct ControllerFacts {
     pub leaders: BTreeMap<SocketAddr, Fact<Option<String>>>,
     /// This controller's own address.
     pub own: Option<SocketAddr>,
+    /// How often this process has failed to apply its log; `None` if that is unknown.
+    pub failed_applies: Option<u64>,
+}
+
+impl ControllerFacts {
+    /// Returns the failures of a controller that does not lead. After each, it has applied some entries again. The
+    /// brokers have believed a leader already, so its restart would only cost an election.
+    pub fn recounts(&self) -> Option<u64> {
+        self.failed_applies.filter(|count| *count > 0 && !self.is_leader)
+    }
 }
 
 #[derive(Debug, Clone, PartialEq, Eq)]

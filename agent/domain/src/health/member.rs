@@ -4,6 +4,7 @@
 
 use super::{
     Findings,
+    epochs::judge_epochs,
     facts::{BrokerFacts, MemberFacts, PartnerFacts, Runtime},
     finding,
     in_sync::Lag,
@@ -25,11 +26,7 @@ pub(super) fn judge_member(
     report: &mut InstanceReport,
     findings: &mut Findings,
 ) {
-    if let Some(epochs) = members.epochs.filter(|it| it.are_stuck()) {
-        let values: [(&str, &dyn Display); 3] =
-            [("own", &epochs.own), ("other", &epochs.of_controllers), ("instance", &report.instance)];
-        findings.reasons.push(finding::EPOCH_AHEAD.with(&values));
-    }
+    members.epochs.into_iter().for_each(|it| judge_epochs(it, report, findings));
     let master = judge_registration(expected, elections, facts, report, findings);
     let own = registers_as(expected, facts);
     match master {
@@ -256,7 +253,7 @@ pub(crate) mod tests {
         }
     }
 
-    fn judged(mode: &str, master: u8, change: impl FnOnce(&mut BrokerFacts)) -> InstanceReport {
+    pub fn judged(mode: &str, master: u8, change: impl FnOnce(&mut BrokerFacts)) -> InstanceReport {
         let (instance, mut facts) = (instance(mode), healthy(mode, master));
         change(&mut facts);
         let running = ProcessState::Running { pid: 7, started_at: Timestamp(1), fingerprint: String::new() };
@@ -268,7 +265,7 @@ pub(crate) mod tests {
         instance("dledger").broker.unwrap().config.into_iter().chain(others).collect()
     }
 
-    fn ids(causes: &[crate::vocabulary::Cause]) -> Vec<&str> {
+    pub fn ids(causes: &[crate::vocabulary::Cause]) -> Vec<&str> {
         causes.iter().map(|cause| cause.id.as_str()).collect()
     }
 
@@ -369,15 +366,6 @@ pub(crate) mod tests {
         let group = || Fact::Known(BTreeMap::from([(0, address(1)), (3, address(2))]));
         let beside_stranger = judged("dledger", 1, |facts| facts.registered.values_mut().for_each(|it| *it = group()));
         assert_eq!(beside_stranger.access.copies, Some(2));
-    }
-
-    #[test]
-    fn a_member_that_counts_more_elections_than_the_controllers_is_not_ready() {
-        for (own, leads, is_stuck) in [(8, true, true), (6, false, true), (6, true, false), (5, false, false)] {
-            let epochs = Some(crate::health::facts::Epochs { own, of_controllers: 6, leads });
-            let report = judged("controller", 1, |facts| facts.members.as_mut().unwrap().epochs = epochs);
-            assert_eq!(ids(&report.reasons) == ["epoch-ahead"], is_stuck, "{epochs:?}");
-        }
     }
 
     #[test]

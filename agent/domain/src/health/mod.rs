@@ -16,6 +16,7 @@ pub mod disk;
 pub mod dispatch;
 pub mod drained;
 pub mod durability;
+mod epochs;
 pub mod facts;
 pub mod fence;
 pub mod finding;

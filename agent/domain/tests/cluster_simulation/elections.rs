@@ -191,7 +191,8 @@ impl World {
         let seats = self.hosts[at].applied.document().placement().controllers.iter();
         let said = |host| fact(self.ask(at, host, "controller").map(|_| self.leader(host).map(|it| it.to_string())));
         let leaders = self.hosts[at].desired.controllers.iter().copied().zip(seats.map(|it| said(index(&it.host))));
-        ControllerFacts { is_leader: self.leader(at) == Some(at), leaders: leaders.collect(), own: Some(own) }
+        let is_leader = self.leader(at) == Some(at);
+        ControllerFacts { is_leader, leaders: leaders.collect(), own: Some(own), failed_applies: None }
     }
 
     pub fn member_facts(&self, at: usize, group: &str, elections: &Elections) -> MemberFacts {
@@ -215,7 +216,7 @@ impl World {
 
     pub fn group(&self, &Seeker { at, other, name, .. }: &Seeker<'_>) -> Result<Group, Failure> {
         heard(self.leader(at))?;
-        let Some(Election { hosts, master, in_sync, .. }) = self.elections.get(name) else {
+        let Some(Election { hosts, master, in_sync, epoch, .. }) = self.elections.get(name) else {
             return Ok(Group::default());
         };
         let known = |id: &u64| {
@@ -228,7 +229,8 @@ impl World {
             }
         };
         let (in_sync, ids) = (in_sync.iter().map(known).collect(), hosts.keys().copied().collect());
-        Ok(Group { in_sync, ids, master: *master, hears_master: master.is_some_and(|id| self.is_alive(name, id)) })
+        let hears_master = master.is_some_and(|id| self.is_alive(name, id));
+        Ok(Group { in_sync, ids, master: *master, hears_master, epoch: Some(*epoch as u32) })
     }
 
     pub fn depose(&mut self, group: &str) {

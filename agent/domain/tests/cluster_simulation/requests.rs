@@ -123,6 +123,8 @@ impl World {
                 keeps_place: self.hosts[at].units[name].keeps_place,
                 id: own.id,
                 has_epochs: own.id.is_some(),
+                epochs: own.epochs.clone(),
+                noted_epoch: own.noted_epoch,
                 ..Notes::default()
             })),
             Question::Log => Answer::Extent(self.extent(at, name).unwrap()),

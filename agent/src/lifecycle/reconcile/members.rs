@@ -31,7 +31,7 @@ use rocketmq_agent_domain::{
     observed::Observed,
     vocabulary::{Cause, Check, InstanceName, Role},
 };
-use tracing::warn;
+use tracing::{info, warn};
 
 /// Adds to an instance's report what it waits for, on what grounds it was started, and how it differs from the other
 /// member.
@@ -191,6 +191,7 @@ impl<S: Supervisor> Reconciler<S> {
         let is_own = observed.processes.get(name).and_then(super::pid_of).is_some() && !self.adoptions.is_foreign(name);
         match urgency {
             Urgency::Kill(_) => warn!(instance = %name, "{name}: {reason}"),
+            _ if is_own && reason == Reason::Recount => info!(instance = %name, "{name}: it restarts: {reason}"),
             _ if is_own => {
                 warn!(instance = %name, "{name}: stopped and compared with the other member before it starts again: {reason}")
             }

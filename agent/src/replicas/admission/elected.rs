@@ -28,6 +28,7 @@ impl Seeker<'_> {
             ids: state.in_sync_replicas.iter().chain(&state.not_in_sync_replicas).map(|it| it.broker_id).collect(),
             master,
             hears_master: state.in_sync_replicas.iter().any(|it| Some(it.broker_id) == master && it.alive),
+            epoch: state.master_epoch,
         })
     }
 }

@@ -7,7 +7,7 @@ use crate::{
     store::{
         branches,
         commit_log::{Source, boundary, compare, departure, fork, lost_branch},
-        elected, mark, offsets, state,
+        elected, mark, offsets, rewind, state,
     },
     supervise,
 };
@@ -87,8 +87,12 @@ impl Seeker<'_> {
         let (is_unclean, has_epochs, ran_until) = self.in_store(|store| {
             (presence::known(&store.abort()), elected::has_epochs(&store.root), offsets::last_saved(&store.root))
         })?;
-        let id =
-            if self.launch.role == Role::Member { self.in_store(|store| elected::id(&store.root))?? } else { None };
+        let (id, epochs, noted_epoch) = if self.launch.role == Role::Member {
+            let (id, epochs) = self.in_store(|store| (elected::id(&store.root), elected::epochs(&store.root)))?;
+            (id?, epochs?, rewind::epoch(&self.launch.directory).read().evidence())
+        } else {
+            Default::default()
+        };
         // A note that cannot be read rules out a start on silence. The grant after a comparison replaces it.
         let lacks = admission.lacks(name).unwrap_or_else(|error| {
             Some(NOT_COMPARED.with(&[("host", &text!("the other host", "另一台主机")), ("why", &format!("{error:#}"))]))
@@ -108,6 +112,8 @@ impl Seeker<'_> {
             gives_up_from: admission.gives_up_from(name),
             id,
             has_epochs: has_epochs?,
+            epochs,
+            noted_epoch,
         })
     }
 

@@ -2,14 +2,14 @@
 //! master. In a new timeline, one member founds the group anew among the controllers, and the others follow it.
 
 use super::{
-    Failure, Group, Peer, Question, Repair,
+    Failure, Group, Note, Notes, Peer, Question, Repair, RewindOrder,
     attempt::{Attempt, Flow, Halt, heard, waits},
     grant::Standing,
 };
 use crate::{
     admission::{
         Grounds,
-        elected::{Epoch, Way, way},
+        elected::{Epoch, Way, fork_since, is_ahead, way},
         finding,
     },
     placement::timeline::Timeline,
@@ -46,8 +46,8 @@ impl Attempt<'_> {
         }
         let is_older = notes.reached > own.end;
         match way(&group.in_sync, notes.id, !notes.is_unclean && !is_older && !notes.is_to_resync) {
-            Way::Start => Ok(self.candidate(Grounds::Clean, false)),
-            Way::Follow(master) => self.follow_elected(&master),
+            Way::Start => self.renumber(&notes, &group).map(|()| self.candidate(Grounds::Clean, false)),
+            Way::Follow(master) => self.follow_elected(&master, &group),
             Way::LeaveSet => waits(finding::WAITS_TO_LEAVE_SET.with(&[])),
             Way::Wait(hosts) => self.await_election(&hosts),
             // No other member is known to have more, so only a person may give up what an older store lacks.
@@ -65,9 +65,22 @@ impl Attempt<'_> {
                         Err(halt) => return Err(halt),
                     }
                 }
-                Ok(self.candidate(Grounds::Compared, true))
+                self.renumber(&notes, &group).map(|()| self.candidate(Grounds::Compared, true))
             }
         }
+    }
+
+    /// Lets epoch 0 stand for the whole log of a candidate that [`is_ahead`].
+    fn renumber(&mut self, notes: &Notes, group: &Group) -> Flow<()> {
+        if !is_ahead(&notes.epochs, group.epoch) {
+            return Ok(());
+        }
+        // The new list cannot tell of a fork that still needs its rewind.
+        if let Some(fork) = notes.noted_epoch.and_then(|noted| fork_since(noted, &notes.epochs)) {
+            let fork = fork.max(self.log()?.min.unwrap_or_default());
+            self.perform(Note::Rewind(RewindOrder { fork, asks_slaves: false }))?;
+        }
+        self.perform(Repair::Epochs(vec![Epoch::default()])).map(drop)
     }
 
     /// `grounds` count if the first other member gave none.
@@ -136,7 +149,11 @@ impl Attempt<'_> {
     }
 
     /// Sets aside what a running master lacks, which RocketMQ would cut off without a word.
-    fn follow_elected(&mut self, master: &HostName) -> Flow<Standing> {
+    fn follow_elected(&mut self, master: &HostName, group: &Group) -> Flow<Standing> {
+        // It would copy the master's epochs.
+        if heard(ask!(self, Question::Epochs(master.clone()), Epochs))?.is_ok_and(|it| is_ahead(&it, group.epoch)) {
+            return waits(finding::MASTER_AHEAD.with(&[("host", master)]));
+        }
         let (peer, missed) = (&peer(master, Role::Slave), self.facts.missed());
         let (own, is_to_resync) = (self.log()?, self.notes()?.is_to_resync);
         let grounds = match self.facts.has_channel.then(|| self.log_on(master)).transpose()? {
@@ -189,7 +206,7 @@ impl Attempt<'_> {
         }
         match way(&group.in_sync, None, false) {
             _ if founds => self.found(missed, group),
-            Way::Follow(master) => self.follow_elected(&master),
+            Way::Follow(master) => self.follow_elected(&master, group),
             _ => self.await_election(founder.filter(|it| facts.partners().contains(it)).cloned().as_slice()),
         }
     }

@@ -223,6 +223,10 @@ pub struct Notes {
     /// Its id among the controllers.
     pub id: Option<u64>,
     pub has_epochs: bool,
+    /// The epochs that it lists, oldest first.
+    pub epochs: Vec<Epoch>,
+    /// The last epoch that needs no rewind.
+    pub noted_epoch: Option<Epoch>,
 }
 
 /// What RocketMQ itself says while the other host's agent is silent.
@@ -245,6 +249,8 @@ pub struct Group {
     pub master: Option<u64>,
     /// They still get that master's heartbeats.
     pub hears_master: bool,
+    /// How many elections they count; `None` if they do not know the group.
+    pub epoch: Option<u32>,
 }
 
 macro_rules! requests {

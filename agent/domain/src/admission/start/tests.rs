@@ -3,6 +3,7 @@
 
 use super::*;
 use crate::{
+    admission::elected::{Epoch, Known},
     desired::{HostFacts, Java, desired},
     placement::place,
     rocketmq::commit_log::{Extent, Filled, TailState},
@@ -12,6 +13,8 @@ use crate::{
 
 const FILE: &str = "[cluster]\nmode = \"2m-2s-sync\"\n[rocketmq]\nversion = \"5.5.0\"\n\
     [[host]]\nname = \"vm1\"\naddress = \"10.0.0.1\"\n[[host]]\nname = \"vm2\"\naddress = \"10.0.0.2\"\n";
+
+const WITNESS: &str = "[[host]]\nname = \"vm3\"\naddress = \"10.0.0.3\"\n[broker]\nhosts = [\"vm1\", \"vm2\"]\n";
 
 /// A master whose log ends at 2000, and its slave.
 #[derive(Default)]
@@ -23,11 +26,20 @@ struct Scene {
     fork: Option<u64>,
     /// The store is emptied after the first look.
     is_emptied: bool,
+    /// What the controllers say. With it, the master is a member of their mode.
+    group: Option<Group>,
 }
 
 impl Scene {
     fn outcome(self) -> Step {
-        let (topology, host) = (read(FILE).unwrap(), "vm1".parse().unwrap());
+        self.run().1
+    }
+
+    /// Returns the changes on the way, and the outcome.
+    fn run(self) -> (Vec<Request>, Step) {
+        let elected = FILE.replace("2m-2s-sync", "controller") + WITNESS;
+        let file = if self.group.is_some() { &elected } else { FILE };
+        let (topology, host) = (read(file).unwrap(), "vm1".parse().unwrap());
         let placement = &place(&topology, None).unwrap();
         let desired = desired(
             &topology,
@@ -46,11 +58,15 @@ impl Scene {
             has_channel: true,
             in_words: |_| String::new(),
         };
-        let (mut memory, mut end) = (Memory::default(), 2000);
+        let (mut memory, mut end, mut changes) = (Memory::default(), 2000, Vec::new());
         loop {
             match step(&facts, &mut memory) {
+                Step::Request(change @ (Request::Note(Note::Rewind(_)) | Request::Repair(Repair::Epochs(_)))) => {
+                    changes.push(change);
+                    memory.answer(Ok(Answer::Done));
+                }
                 Step::Request(request) => memory.answer(self.answer(request, &mut end)),
-                last => return last,
+                last => return (changes, last),
             }
         }
     }
@@ -77,6 +93,8 @@ impl Scene {
             Request::Ask(Question::Tails { range, .. }) => {
                 Answer::Tails((range.end > *end).then_some(TailState::MasterLacks { from: *end }))
             }
+            Request::Ask(Question::Group) => Answer::Group(self.group.clone().unwrap()),
+            Request::Ask(Question::Epochs(_)) => Answer::Epochs(self.notes.epochs.clone()),
             Request::Repair(Repair::Scrub(..)) => Answer::Flag(false),
             Request::Repair(Repair::FillFromBroker { range, .. }) => Answer::Filled(Filled::To(range.end)),
             other => panic!("{other:?}"),
@@ -90,7 +108,7 @@ fn an_older_store_does_not_start_as_master_whoever_answers() {
     notes.branches.begin(FIRST, 1000, Timestamp(1), ["vm2".parse().unwrap()].into());
     let slaves = [false, true].map(|has_agent| [(has_agent, Some(1000), None), (has_agent, Some(1500), Some(1000))]);
     for (has_agent, slave, fork) in slaves.into_iter().flatten().chain([(false, None, None)]) {
-        let outcome = Scene { notes: notes.clone(), has_agent, slave, fork, is_emptied: false }.outcome();
+        let outcome = Scene { notes: notes.clone(), has_agent, slave, fork, ..Scene::default() }.outcome();
         assert!(matches!(&outcome, Step::Wait(it) if it.cause.id == "store-older"), "{outcome:?}");
     }
 }
@@ -174,4 +192,35 @@ fn a_rewind_without_the_slaves_offsets_awaits_unknown_groups() {
     let order = RewindOrder { fork: 2000, asks_slaves: false };
     let awaits = |of_slaves| order.with(&Default::default(), of_slaves, std::time::UNIX_EPOCH.into()).may_lack_groups;
     assert!(awaits(None) && !awaits(Some(Default::default())));
+}
+
+const EPOCHS: [Epoch; 2] = [Epoch { epoch: 26, start_offset: 0 }, Epoch { epoch: 602, start_offset: 700 }];
+
+/// A member with [`EPOCHS`] that has noted one of them, beside controllers that count so many.
+fn member(noted: usize, counted: u32, in_sync: Known) -> Scene {
+    let notes = Notes { id: Some(1), epochs: EPOCHS.into(), noted_epoch: Some(EPOCHS[noted]), ..Notes::default() };
+    let group = Group { in_sync: vec![in_sync], epoch: Some(counted), ..Group::default() };
+    Scene { notes, group: Some(group), ..Scene::default() }
+}
+
+#[test]
+fn a_candidate_that_is_ahead_of_the_controllers_loses_its_epochs_and_no_rewind() {
+    let changes = |noted, counted| {
+        let (changes, outcome) =
+            member(noted, counted, Known { id: 1, host: None, is_alive: false, is_master: false }).run();
+        assert!(matches!(outcome, Step::Grant(_)), "{outcome:?}");
+        changes
+    };
+    let renumbers = Request::from(Repair::Epochs(vec![Epoch::default()]));
+    let rewinds = Request::from(Note::Rewind(RewindOrder { fork: 700, asks_slaves: false }));
+    assert_eq!(changes(1, 602), []);
+    assert_eq!(changes(1, 27), std::slice::from_ref(&renumbers));
+    assert_eq!(changes(0, 27), [rewinds, renumbers]);
+}
+
+#[test]
+fn no_member_follows_a_master_that_is_ahead_of_the_controllers() {
+    let master = Known { id: 2, host: "vm2".parse().ok(), is_alive: true, is_master: true };
+    let outcome = Scene { has_agent: true, slave: Some(2000), ..member(1, 27, master) }.outcome();
+    assert!(matches!(&outcome, Step::Wait(it) if it.cause.what.contains("more elections")), "{outcome:?}");
 }

@@ -44,6 +44,10 @@ meanings! {
         "A consumer group is connected, but its offset in a queue with messages has not moved for stuck_after, five minutes by default." => "消费组在线，但它在某个有消息的队列上的消费进度在 stuck_after（默认五分钟）内没有变化。",
         "The messages of that queue are not processed. The broker is healthy." => "这个队列的消息得不到处理。broker 本身正常。",
         "Look for a message on which the consumer hangs or fails again and again, and check that all its instances subscribe alike." => "查找让消费者卡住或反复失败的消息，并确认它的所有实例订阅一致。";
+    "controller-recount":
+        "A controller has applied a part of its log twice while it caught up." => "一个 controller 在追赶时把部分日志应用了两次。",
+        "If it became the leader, brokers would learn too high an epoch, and ignore later elections." => "如果它成为领导者，broker 会得知过高的 epoch，并忽略之后的选举。",
+        "Wait some seconds: the agent restarts it. If it stays, run `rocketmq-agent restart controller --now`." => "请等待几秒：agent 会重启它。如果一直如此，运行 `rocketmq-agent restart controller --now`。";
     "controller-unreachable":
         "Another controller does not answer." => "另一个 controller 没有回答。",
         "Elections need a majority of the controllers. If one more fails, there may be none." => "多数 controller 在运行时才能选举；再少一个也许就不能了。",
@@ -94,8 +98,8 @@ meanings! {
         "The drain ends when the host has booted and is in sync. Without a boot, or after `--keep`, run `rocketmq-agent host undrain HOST`." => "主机重新启动并同步之后，排空就会结束。如果没有重新启动，或用了 `--keep`，请运行 `rocketmq-agent host undrain HOST`。";
     "epoch-ahead":
         "The controllers count fewer elections than the elected member has seen." => "controller 记录的选举次数少于当选成员见过的次数。",
-        "No other member gets in sync, and sends may fail." => "其他成员无法同步，发送可能失败。",
-        "Restart that member. It is elected again, and keeps its messages." => "重启这个成员。它会再次当选，并保留它的消息。";
+        "A member that stops cannot get in sync again, and an election takes effect only after a restart. Sends may fail." => "停止过的成员无法再同步，选举要在重启之后才生效。发送可能失败。",
+        "If a slave is in sync, run `rocketmq-agent group switchover GROUP`. Otherwise restart the member: it is elected again, and keeps its messages." => "如果有同步的从节点，运行 `rocketmq-agent group switchover GROUP`。否则重启这个成员：它会再次当选，并保留它的消息。";
     "fence-pending":
         "The host is drained, and its master still has its write permission." => "主机已排空，而它的主节点仍有写权限。",
         "Load balancers get 10 s to leave the host first. Clients still send to the master." => "负载均衡器先有 10 秒离开这台主机。客户端仍在向这个主节点发送。",

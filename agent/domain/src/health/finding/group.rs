@@ -16,6 +16,9 @@ findings! {
         "if this stays, run `rocketmq-agent restart INSTANCE --now` on its host"
         => "它是 controller 的领导者，但没有其他 controller 跟随它；时钟被调回的领导者不再发送心跳",
         "如果一直如此，在它的主机上运行 `rocketmq-agent restart INSTANCE --now`";
+    RECOUNT: "controller-recount" [ControllerEcho],
+        "it may have counted elections twice while it caught up", "wait: the agent restarts it"
+        => "它在追赶时可能重复计算了选举", "请等待：agent 会重启它";
     LEADERS_DIFFER: "leaders-differ",
         "the controllers name different leaders: {named}",
         "wait some seconds; if it stays, check that the controllers reach each other"
@@ -61,6 +64,11 @@ findings! {
         "run `rocketmq-agent restart {instance} --now` on its host"
         => "它忽略自己在 epoch {other} 的当选，因为它已经见过 epoch {own}",
         "在它的主机上运行 `rocketmq-agent restart {instance} --now`";
+    GROUP_AHEAD: "epoch-ahead",
+        "its group has seen epoch {own}, and the controllers count {other}: sends pause longer if a member stops",
+        "run `rocketmq-agent group switchover {instance}`"
+        => "它的组见过 epoch {own}，而 controller 只数到 {other}：成员停止时，发送会暂停更久",
+        "运行 `rocketmq-agent group switchover {instance}`";
     TOO_FEW_IN_SYNC: "too-few-in-sync" [GroupEcho],
         "too few members of {group} are in sync to accept messages ({count} of {all}, at least {least} needed)",
         "start the missing members; they get in sync by themselves"
