@@ -26,10 +26,14 @@ fn forgetting(lab: &Lab, meanwhile: impl FnOnce()) {
     on_all("systemctl start --no-block rocketmq-controller rocketmq-agent");
 }
 
-/// Moves the masters of both groups to these hosts, as `mqadmin electMaster` does.
-fn elect(lab: &Lab, hosts: [&str; 2]) {
+pub fn leader(lab: &Lab) -> Option<Controller> {
     let all: Vec<_> = lab.vms.iter().map(|vm| (vm.address, 9879).into()).collect();
-    let leader = lab.wait(Controller::leader(&lab.client, &all, Duration::from_secs(10))).unwrap();
+    lab.wait(Controller::leader(&lab.client, &all, Duration::from_secs(10))).ok()
+}
+
+/// Moves the masters of both groups to these hosts, as `mqadmin electMaster` does.
+pub fn elect(lab: &Lab, hosts: [&str; 2]) {
+    let leader = leader(lab).unwrap();
     for (group, host) in GROUPS.into_iter().zip(hosts).filter(|(group, host)| lab.master_of(group) != *host) {
         let id = lab.instance(host, group).unwrap().broker_id.unwrap();
         lab.wait(leader.elect("DefaultCluster", group, id)).unwrap();

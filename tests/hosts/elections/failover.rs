@@ -13,6 +13,7 @@ use crate::{
         runner::{Suite, claims},
         until, zip,
     },
+    recounts,
     vm::Vm,
     workload::{TOPIC, Workload},
 };
@@ -42,6 +43,17 @@ pub fn suites() -> Vec<Suite<Lab>> {
                 epochs::a_master_whose_epoch_the_controllers_lack_says_what_to_type,
                 failover::masters_go_on_without_the_host_of_their_slaves,
                 failover::ten_losses_of_a_host_need_no_person_and_lose_nothing,
+                bring_up::stopping_the_hosts_leaves_no_abort_file,
+            ],
+        },
+        Suite {
+            name: "recounts",
+            lab,
+            claims: claims![Lab:
+                failover::init_sets_up_two_hosts_and_a_witness,
+                recounts::groups_that_are_far_ahead_outlive_a_host,
+                recounts::a_controller_that_has_caught_up_counts_right_when_it_leads,
+                recounts::groups_that_are_far_ahead_name_a_switchover_that_mends_them,
                 bring_up::stopping_the_hosts_leaves_no_abort_file,
             ],
         },

@@ -3,4 +3,5 @@
 pub mod conversion;
 pub mod epochs;
 pub mod failover;
+pub mod recounts;
 pub mod voters;

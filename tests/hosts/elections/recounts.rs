@@ -1,0 +1,150 @@
+//! Tests controllers that count elections again while they catch up, and the brokers that have believed them.
+
+use super::epochs::{elect, leader};
+use crate::{
+    commit_logs::{GROUPS, all_logs_agree},
+    failover::{all_is_well, until_both_have_two_copies},
+    lab::Lab,
+    operations::ok,
+    real::{LONG, until},
+    workload::Workload,
+};
+use rocketmq_agent::rocketmq::remoting::{Broker, Controller, ControllerMetadata};
+use rocketmq_agent_domain::vocabulary::Role;
+use std::time::{Duration, Instant};
+
+const HOSTS: [&str; 3] = ["vm1", "vm2", "vm3"];
+/// A controller can receive a few entries before it applies the first one, and then counts right.
+const MISSED: usize = 200;
+
+fn systemctl(lab: &Lab, hosts: &[&str], verb: &str, unit: &str) {
+    // The start of a controller ends only when it knows a leader.
+    let wait = if verb == "start" { "--no-block" } else { "" };
+    for host in hosts {
+        lab.host(host).ok(&["sh", "-c", &format!("systemctl {verb} {wait} rocketmq-{unit}")]);
+    }
+}
+
+/// Returns how many elections of each group the leader counts.
+fn counts(lab: &Lab) -> Option<[u32; 2]> {
+    let states = lab.wait(leader(lab)?.sync_states(&GROUPS)).ok()?;
+    Some([states.get(GROUPS[0])?.master_epoch?, states.get(GROUPS[1])?.master_epoch?])
+}
+
+fn metadata(lab: &Lab, host: &str) -> ControllerMetadata {
+    let controller = Controller::new(&lab.client, format!("{}:9879", lab.host(host).address), Duration::from_secs(3));
+    lab.wait(controller.metadata()).unwrap_or_default()
+}
+
+fn members(lab: &Lab) -> [[Broker; 2]; 2] {
+    GROUPS.map(|group| ["vm1", "vm2"].map(|host| lab.broker(host, group)))
+}
+
+/// Returns the last epoch that each member of a group lists.
+fn listed(lab: &Lab, group: &[Broker; 2]) -> [Option<u32>; 2] {
+    group.each_ref().map(|member| Some(lab.wait(member.epochs()).ok()?.0.last()?.epoch))
+}
+
+/// Adds entries without an effect to the controllers' log, as a busy hour would.
+fn log_grows(lab: &Lab, entries: usize) {
+    let forgets = || leader(lab).is_some_and(|it| lab.wait(it.forget("DefaultCluster", GROUPS[0], &[999])).is_ok());
+    (0..entries).for_each(|_| until(LONG, "the controllers log an entry", forgets));
+}
+
+/// Returns the host of the leading controller, and then the others.
+fn by_rank(lab: &Lab) -> [&'static str; 3] {
+    until(LONG, "a controller leads", || counts(lab).is_some());
+    let mut hosts = HOSTS;
+    hosts.sort_by_cached_key(|host| !metadata(lab, host).is_leader);
+    hosts
+}
+
+/// Has the brokers learn epochs from a controller that has counted many times, and then has the controllers count right.
+/// No agent watches, so none restarts that controller.
+fn brokers_get_ahead(lab: &Lab) {
+    let [first, late, third] = by_rank(lab);
+    let (before, members) = (counts(lab).unwrap(), members(lab));
+    systemctl(lab, &HOSTS, "stop", "agent");
+    systemctl(lab, &[late], "stop", "controller");
+    log_grows(lab, MISSED);
+    systemctl(lab, &[late], "start", "controller");
+    until(LONG, "it follows", || metadata(lab, late).leader.is_some());
+    // Only a controller with the whole log is elected.
+    systemctl(lab, &[third], "stop", "controller");
+    log_grows(lab, 1);
+    systemctl(lab, &[first], "stop", "controller");
+    systemctl(lab, &[third], "start", "controller");
+    let are_ahead = |at: usize| listed(lab, &members[at]).iter().all(|it| *it > Some(before[at] + 10));
+    until(LONG, "the brokers believe it", || are_ahead(0) && are_ahead(1));
+    systemctl(lab, &[late, third], "stop", "controller");
+    systemctl(lab, &[late, third], "start", "controller");
+    until(LONG, "the controllers count right", || counts(lab).is_some() && are_ahead(0) && are_ahead(1));
+    println!("  {:?} elections, and the brokers list {:?}", counts(lab), members.each_ref().map(|it| listed(lab, it)));
+    assert!(counts(lab).unwrap().iter().zip(before).all(|(now, before)| *now < before + 5));
+    systemctl(lab, &[first], "start", "controller");
+    systemctl(lab, &HOSTS, "start", "agent");
+}
+
+/// Shows that elections work again, and that nothing was lost on the way.
+fn elections_work(lab: &Lab, clients: Workload) {
+    until_both_have_two_copies(lab);
+    elect(lab, GROUPS.map(|group| lab.in_role(group, Role::Slave)[0]));
+    all_is_well(lab, clients);
+    all_logs_agree(lab);
+    let expected = || counts(lab).map(|all| all.map(|count| [Some(count); 2]));
+    until(LONG, "all members list the last election", || Some(members(lab).map(|it| listed(lab, &it))) == expected());
+}
+
+pub fn a_controller_that_has_caught_up_counts_right_when_it_leads(lab: &mut Lab) {
+    let (clients, [first, late, third]) = (Workload::start(lab, "recount"), by_rank(lab));
+    let (before, brokers) = (counts(lab), || GROUPS.map(|group| ["vm1", "vm2"].map(|host| lab.pid(host, group))));
+    let pids = brokers();
+    let restarts = || lab.host(late).journal("rocketmq-agent", 10_000).matches("counted elections twice").count();
+    let earlier = restarts();
+    ok(lab.host(late), "stop controller --now");
+    log_grows(lab, MISSED);
+    ok(lab.host(late), "start controller");
+    until(Duration::from_secs(60), "it restarts", || restarts() > earlier);
+    lab.until_ready();
+    ok(lab.host(third), "stop controller --now");
+    log_grows(lab, 1);
+    ok(lab.host(first), "stop controller --now");
+    ok(lab.host(third), "start controller");
+    assert_eq!(by_rank(lab)[0], late);
+    assert_eq!(counts(lab), before);
+    ok(lab.host(first), "start controller");
+    all_is_well(lab, clients);
+    assert_eq!(brokers(), pids);
+}
+
+/// One group loses its master, and the other one its slave.
+pub fn groups_that_are_far_ahead_outlive_a_host(lab: &mut Lab) {
+    elect(lab, ["vm1", "vm2"]);
+    let mut clients = Workload::start(lab, "ahead");
+    brokers_get_ahead(lab);
+    until_both_have_two_copies(lab);
+    let began = Instant::now();
+    lab.vm("vm1").vanish();
+    for group in GROUPS {
+        clients.until_acknowledged_by(group, 100);
+        println!("  clients send to {group} after {:.0?}", began.elapsed());
+    }
+    lab.vm("vm1").boot();
+    elections_work(lab, clients);
+}
+
+pub fn groups_that_are_far_ahead_name_a_switchover_that_mends_them(lab: &mut Lab) {
+    let clients = Workload::start(lab, "mended");
+    brokers_get_ahead(lab);
+    for group in GROUPS {
+        until_both_have_two_copies(lab);
+        let (master, switchover) = (lab.master_of(group), format!("group switchover {group}"));
+        let warnings = || lab.instance(master, group).map(|it| it.warnings).unwrap_or_default();
+        until(LONG, "it warns", || warnings().iter().any(|it| it.id == "epoch-ahead" && it.fix.contains(&switchover)));
+        let began = Instant::now();
+        print!("{}", ok(lab.host(master), &format!("{switchover} --yes")));
+        println!("  {group} has moved after {:.0?}", began.elapsed());
+        assert_ne!(lab.master_of(group), master);
+    }
+    elections_work(lab, clients);
+}
