@@ -44,8 +44,8 @@ pub struct Tenure {
 impl Tenure {
     /// Takes in a look at `member`, and returns whether it must restart.
     ///
-    /// One that is elected while it is ahead must do so at once. It either
-    /// ignores the election, or takes sends that consumers could miss.
+    /// One that is elected while it lists too high an epoch must do so at once. It either ignores the election, or takes
+    /// sends that consumers could miss.
     pub fn has_failed(&mut self, member: &str, members: Option<&MemberFacts>, now: Duration) -> bool {
         let epochs = members.and_then(|it| it.epochs);
         let is_ahead = epochs.is_some_and(Epochs::are_ahead);
