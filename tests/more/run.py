@@ -17,7 +17,9 @@ from suites import RESULTS, ROOT
 
 RUNNERS = {"hosts": ["tests/hosts/run.sh", "--more"], "cluster": ["cargo", "test", "--test", "cluster", "--", "--more"]}
 # With one of these variables, a suite tests something else than its name says.
-VARIANTS = "ACL BIN BY_HAND KEYS MODE OLD_ROOT PROXIES RATE RELEASE ROUNDS SEED SKIP UPDATE_EXPECTED VERSION YOUNG".split()
+VARIANTS = (
+    "ACL BIN BY_HAND FAULTS KEYS MODE OLD_ROOT PROXIES RATE RELEASE ROUNDS SEED SKIP UPDATE_EXPECTED VERSION YOUNG"
+).split()
 
 
 def git(root, *words):
