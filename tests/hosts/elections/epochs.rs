@@ -13,7 +13,7 @@ use rocketmq_agent::rocketmq::remoting::Controller;
 use rocketmq_agent_domain::vocabulary::Role;
 use std::time::{Duration, Instant};
 
-const STORE: &str = "/var/lib/rocketmq/controller/store";
+pub const STORE: &str = "/var/lib/rocketmq/controller/store";
 
 /// Lets the controllers forget the elections that happen meanwhile. That stands in for the loss of a leader that had
 /// counted elections twice.

@@ -1,6 +1,6 @@
 //! Tests controllers that count elections again while they catch up, and the brokers that have believed them.
 
-use super::epochs::{elect, leader};
+use super::epochs::{STORE, elect, leader};
 use crate::{
     commit_logs::{GROUPS, all_logs_agree},
     failover::{all_is_well, until_both_have_two_copies},
@@ -115,6 +115,26 @@ pub fn a_controller_that_has_caught_up_counts_right_when_it_leads(lab: &mut Lab)
     ok(lab.host(first), "start controller");
     all_is_well(lab, clients);
     assert_eq!(brokers(), pids);
+}
+
+/// Its leader believes that it has the whole log, and nothing happens that would add an entry.
+pub fn a_controller_with_an_older_or_empty_store_catches_up_in_a_quiet_cluster(lab: &mut Lab) {
+    let vm = lab.host(by_rank(lab)[1]);
+    let restarts = || vm.journal("rocketmq-agent", 10_000).matches("it restarts: it may have counted").count();
+    let is_ready = || lab.instance(vm.name, "controller").is_ok_and(|it| it.is_ready());
+    vm.ok(&["cp", "-a", STORE, "/var/tmp/restored"]);
+    log_grows(lab, 2);
+    for script in [format!("rm -r {STORE}/* && cp -a /var/tmp/restored/. {STORE}"), format!("rm -r {STORE}/*")] {
+        let earlier = restarts();
+        systemctl(lab, &[vm.name], "stop", "agent");
+        systemctl(lab, &[vm.name], "stop", "controller");
+        vm.ok(&["sh", "-c", &script]);
+        systemctl(lab, &[vm.name], "start", "controller");
+        systemctl(lab, &[vm.name], "start", "agent");
+        until(Duration::from_secs(90), "it restarts, and is ready", || restarts() > earlier && is_ready());
+        assert_eq!(vm.read("var/lib/rocketmq/controller/tmp/failed-applies"), "");
+    }
+    until_both_have_two_copies(lab);
 }
 
 /// One group loses its master, and the other one its slave.
