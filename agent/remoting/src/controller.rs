@@ -142,6 +142,16 @@ impl Controller {
         self.endpoint.call(request).await.map(drop)
     }
 
+    /// Has the leader log an entry that takes no member from this group. The group must have a member in sync, or the
+    /// entry removes it.
+    ///
+    /// # Errors
+    /// See [`Client::call`].
+    pub async fn log_blank_entry(&self, cluster: &str, group: &str) -> Result<(), RemotingError> {
+        // The controllers count their ids from 1.
+        self.forget(cluster, group, &[u32::MAX.into()]).await
+    }
+
     /// Has the leader replace a dead master, as it does itself when it sees one die. With nobody to elect, it records that
     /// the group has no master, and answers with a refusal (code 1002, 5.5.0 `ReplicasInfoManager.electMaster`).
     ///

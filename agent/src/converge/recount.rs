@@ -15,8 +15,6 @@ use std::time::{Duration, Instant};
 const CALM: Duration = Duration::from_secs(2);
 /// One that fails for so long does not get them.
 const OVERLOOKED: Duration = Duration::from_secs(5);
-/// The controllers count their ids from 1.
-const NOBODY: u64 = u32::MAX as u64;
 
 #[derive(Default)]
 pub(super) struct RecountWatch {
@@ -54,8 +52,7 @@ impl ProcessTask for RecountWatch {
 async fn wake_leader(jvm: &Jvm, desired: &Desired) -> anyhow::Result<()> {
     let leader = Controller::leader(&jvm.client, &desired.controllers, TIMEOUT).await.map_err(anyhow::Error::msg)?;
     let groups = Vec::from_iter(desired.brokers.iter().map(|(group, _)| group.as_str()));
-    // The entry would remove a group that has no member in sync.
     let mut states = leader.sync_states(&groups).await?.into_iter();
     let (group, _) = states.find(|(_, it)| !it.in_sync_replicas.is_empty()).context("no group has had a master yet")?;
-    Ok(leader.forget(&desired.cluster, &group, &[NOBODY]).await?)
+    Ok(leader.log_blank_entry(&desired.cluster, &group).await?)
 }

@@ -47,8 +47,8 @@ fn listed(lab: &Lab, group: &[Broker; 2]) -> [Option<u32>; 2] {
 
 /// Adds entries without an effect to the controllers' log, as a busy hour would.
 fn log_grows(lab: &Lab, entries: usize) {
-    let forgets = || leader(lab).is_some_and(|it| lab.wait(it.forget("DefaultCluster", GROUPS[0], &[999])).is_ok());
-    (0..entries).for_each(|_| until(LONG, "the controllers log an entry", forgets));
+    let logs = || leader(lab).is_some_and(|it| lab.wait(it.log_blank_entry("DefaultCluster", GROUPS[0])).is_ok());
+    (0..entries).for_each(|_| until(LONG, "the controllers log an entry", logs));
 }
 
 /// Returns the host of the leading controller, and then the others.
