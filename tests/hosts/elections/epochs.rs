@@ -89,11 +89,9 @@ pub fn a_master_whose_epoch_the_controllers_lack_says_what_to_type(lab: &mut Lab
         until(LONG, "it is elected again", || epoch() > before);
         clients.until_acknowledged_by(group, 100);
     });
+    until(LONG, "the slave may start", || lab.host(slave).exec(&["rocketmq-agent", "start", group]).status.success());
     let says = |host, id| lab.instance(host, group).is_ok_and(|it| it.reasons.iter().any(|it| it.id.as_str() == id));
-    until(LONG, "the slave may start, and waits for its master", || {
-        lab.host(slave).exec(&["timeout", "10", "rocketmq-agent", "start", group]);
-        says(master, "epoch-ahead") && says(slave, "waits-for-election")
-    });
+    until(LONG, "the group is stuck", || says(master, "epoch-ahead") && says(slave, "not-in-sync"));
     let advice = crate::vm::text(&lab.host(master).exec(&["rocketmq-agent", "explain"]));
     assert!(advice.lines().any(|it| it.starts_with("Next:") && it.contains(&restart)), "{advice}");
     ok(lab.host(master), &restart);
