@@ -52,7 +52,7 @@ pub struct Damage {
     pub kind: Kind,
     pub from: u64,
     pub to: u64,
-    /// The host that it was repaired from, or whose copy differs or did not help.
+    /// The host that it was repaired from, whose copy differs, or that may have a copy.
     #[serde(default)]
     pub host: Option<HostName>,
     /// Why it is not repaired.

@@ -85,7 +85,10 @@ pub(super) struct Healer<R> {
 /// Why a repair or a comparison ended early.
 enum Halt {
     Own(LogError),
+    /// The other member does not answer.
     Other(Text),
+    /// It answers, and its copy does not help.
+    NoCopy(Text),
 }
 
 impl From<LogError> for Halt {
@@ -122,7 +125,7 @@ impl<R: Log<Error: Error + 'static> + Sync> Healer<R> {
             match self.compare(&self.replicas[index], &stretch.frames, outcome).await {
                 Ok(()) => {}
                 Err(Halt::Own(error)) => return Err(error),
-                Err(Halt::Other(why)) => self.silent.push((self.replicas.remove(index).host, why)),
+                Err(Halt::Other(why) | Halt::NoCopy(why)) => self.silent.push((self.replicas.remove(index).host, why)),
             }
         }
         if let Some(flaw) = stretch.flaw {
@@ -170,6 +173,9 @@ impl<R: Log<Error: Error + 'static> + Sync> Healer<R> {
                 Ok(()) => return Ok(()),
                 Err(Halt::Own(error)) => return Err(error),
                 Err(Halt::Other(why)) => hindrance = (Some(replica.host.clone()), why),
+                // A silent member may still have a copy.
+                Err(Halt::NoCopy(_)) if hindrance.0.is_some() => {}
+                Err(Halt::NoCopy(why)) => hindrance.1 = why,
             }
         }
         if self.orders.accepts_loss && !outcome.needs_start && (self.is_stopped || !is_open) {
@@ -194,12 +200,12 @@ impl<R: Log<Error: Error + 'static> + Sync> Healer<R> {
         let to = flaw.damage.to;
         let behind = frame(&self.log.with(move |files| files.at(to)).await?, to);
         let other_history =
-            || Halt::Other(text!("the other member has other messages there", "另一个成员在那里有别的消息"));
+            || Halt::NoCopy(text!("the other member has other messages there", "另一个成员在那里有别的消息"));
         if !flaw.is_tail && behind.stored_at().is_some() {
             match theirs(to).await? {
                 Some(found) if found == behind => return Ok(true),
                 Some(Frame::Broken) => {
-                    return Err(Halt::Other(text!("the other copy is damaged too", "另一个副本也损坏了")));
+                    return Err(Halt::NoCopy(text!("the other copy is damaged too", "另一个副本也损坏了")));
                 }
                 Some(_) => return Err(other_history()),
                 None => {}
@@ -215,7 +221,7 @@ impl<R: Log<Error: Error + 'static> + Sync> Healer<R> {
 
     /// Copies a replica's frames over a flaw, and moves the flaw's start behind what it has written.
     async fn copy(&self, replica: &Replica<R>, flaw: &mut Flaw) -> Result<(), Halt> {
-        let lacks = || Halt::Other(text!("the other member has no whole copy of it", "另一个成员没有它的完整副本"));
+        let lacks = || Halt::NoCopy(text!("the other member has no whole copy of it", "另一个成员没有它的完整副本"));
         let (size, shared) = (self.file_size().await?, replica.shared(&(flaw.damage.from..flaw.damage.to)));
         if shared.start != flaw.damage.from || shared.is_empty() || size != replica.extent.file_size {
             return Err(lacks());

@@ -175,6 +175,15 @@ fn damage_in_both_copies_is_named_and_only_it_is_given_up() {
 }
 
 #[test]
+fn the_advice_for_damage_names_only_a_host_that_may_have_a_copy() {
+    let copies = Copies::usual();
+    ["vm1", "vm2"].iter().for_each(|host| copies.flip(host, SIZE + BODY, 0));
+    let awaited = |silent| pass(Healer { silent, ..copies.healer("vm1") }).left[0].host.clone();
+    assert_eq!(awaited(Vec::new()), None);
+    assert_eq!(awaited(vec![("vm3".parse().unwrap(), "no answer".into())]), "vm3".parse().ok());
+}
+
+#[test]
 fn a_message_that_was_given_up_comes_back_with_the_other_member() {
     let copies = Copies::usual();
     copies.flip("vm1", SIZE + BODY, 0);
