@@ -1,26 +1,22 @@
-//! Restarts a controller that has counted elections twice, before it can lead (`health::deadlock`). It has the whole log
-//! by then, so its next process applies each entry once.
+//! Restarts a controller that has counted elections twice, before it can lead (`health::recount`).
 
 use super::{Goal, Jvm, ProcessTask, TIMEOUT};
 use crate::{rocketmq::remoting::Controller, supervise::restarts::Reason, tasks::Next};
 use anyhow::Context;
 use rocketmq_agent_domain::{
     desired::{Desired, Instance},
-    health::facts::ServiceFacts,
+    health::{
+        facts::ServiceFacts,
+        recount::{Cure, Recount},
+    },
     vocabulary::Role,
 };
-use std::time::{Duration, Instant};
-
-/// A controller that still lacks entries fails at least once a second.
-const CALM: Duration = Duration::from_secs(2);
-/// One that fails for so long does not get them.
-const OVERLOOKED: Duration = Duration::from_secs(5);
+use std::time::Instant;
 
 #[derive(Default)]
 pub(super) struct RecountWatch {
-    /// The number of failures, and since when it has stayed the same.
-    failures: Option<(u64, Instant)>,
-    first_failure: Option<Instant>,
+    began: Option<Instant>,
+    recount: Recount,
     has_woken_leader: bool,
 }
 
@@ -30,18 +26,17 @@ impl ProcessTask for RecountWatch {
     }
 
     async fn pass(&mut self, jvm: &Jvm, goal: &Goal, _: &Instance) -> anyhow::Result<Next> {
-        let recounts = jvm.service(|facts| match facts {
+        let failures = jvm.service(|facts| match facts {
             ServiceFacts::Controller(facts) => facts.known()?.recounts(),
             _ => None,
         });
-        let now = Instant::now();
-        self.failures = recounts.map(|count| self.failures.filter(|(last, _)| *last == count).unwrap_or((count, now)));
-        self.first_failure = recounts.and(self.first_failure.or(Some(now)));
-        if self.failures.take_if(|(_, since)| since.elapsed() >= CALM).is_some() {
-            jvm.restart(Reason::Recount);
-        } else if !self.has_woken_leader && self.first_failure.is_some_and(|at| at.elapsed() >= OVERLOOKED) {
-            wake_leader(jvm, &goal.desired).await?;
-            self.has_woken_leader = true;
+        match self.recount.cure(failures, self.began.get_or_insert_with(Instant::now).elapsed()) {
+            Some(Cure::Restart) => jvm.restart(Reason::Recount),
+            Some(Cure::WakeLeader) if !self.has_woken_leader => {
+                wake_leader(jvm, &goal.desired).await?;
+                self.has_woken_leader = true;
+            }
+            _ => {}
         }
         Ok(Next::Event)
     }

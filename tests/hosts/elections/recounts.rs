@@ -36,6 +36,11 @@ fn metadata(lab: &Lab, host: &str) -> ControllerMetadata {
     lab.wait(controller.metadata()).unwrap_or_default()
 }
 
+/// Returns how often the agent has restarted the controller of a host for its count.
+fn restarts(lab: &Lab, host: &str) -> usize {
+    lab.host(host).journal("rocketmq-agent", 10_000).matches("it restarts: it may have counted").count()
+}
+
 fn members(lab: &Lab) -> [[Broker; 2]; 2] {
     GROUPS.map(|group| ["vm1", "vm2"].map(|host| lab.broker(host, group)))
 }
@@ -99,12 +104,11 @@ pub fn a_controller_that_has_caught_up_counts_right_when_it_leads(lab: &mut Lab)
     let (clients, [first, late, third]) = (Workload::start(lab, "recount"), by_rank(lab));
     let (before, brokers) = (counts(lab), || GROUPS.map(|group| ["vm1", "vm2"].map(|host| lab.pid(host, group))));
     let pids = brokers();
-    let restarts = || lab.host(late).journal("rocketmq-agent", 10_000).matches("counted elections twice").count();
-    let earlier = restarts();
+    let earlier = restarts(lab, late);
     ok(lab.host(late), "stop controller --now");
     log_grows(lab, MISSED);
     ok(lab.host(late), "start controller");
-    until(Duration::from_secs(60), "it restarts", || restarts() > earlier);
+    until(Duration::from_secs(60), "it restarts", || restarts(lab, late) > earlier);
     lab.until_ready();
     ok(lab.host(third), "stop controller --now");
     log_grows(lab, 1);
@@ -120,18 +124,17 @@ pub fn a_controller_that_has_caught_up_counts_right_when_it_leads(lab: &mut Lab)
 /// Its leader believes that it has the whole log, and nothing happens that would add an entry.
 pub fn a_controller_with_an_older_or_empty_store_catches_up_in_a_quiet_cluster(lab: &mut Lab) {
     let vm = lab.host(by_rank(lab)[1]);
-    let restarts = || vm.journal("rocketmq-agent", 10_000).matches("it restarts: it may have counted").count();
     let is_ready = || lab.instance(vm.name, "controller").is_ok_and(|it| it.is_ready());
     vm.ok(&["cp", "-a", STORE, "/var/tmp/restored"]);
     log_grows(lab, 2);
     for script in [format!("rm -r {STORE}/* && cp -a /var/tmp/restored/. {STORE}"), format!("rm -r {STORE}/*")] {
-        let earlier = restarts();
+        let earlier = restarts(lab, vm.name);
         systemctl(lab, &[vm.name], "stop", "agent");
         systemctl(lab, &[vm.name], "stop", "controller");
         vm.ok(&["sh", "-c", &script]);
         systemctl(lab, &[vm.name], "start", "controller");
         systemctl(lab, &[vm.name], "start", "agent");
-        until(Duration::from_secs(90), "it restarts, and is ready", || restarts() > earlier && is_ready());
+        until(Duration::from_secs(90), "it restarts, and is ready", || restarts(lab, vm.name) > earlier && is_ready());
         assert_eq!(vm.read("var/lib/rocketmq/controller/tmp/failed-applies"), "");
     }
     until_both_have_two_copies(lab);

@@ -35,6 +35,7 @@ mod proxy;
 pub mod quiescence;
 pub mod readers;
 pub mod reboot;
+pub mod recount;
 pub mod recovery;
 mod registration;
 pub mod report;
