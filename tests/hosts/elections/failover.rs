@@ -13,7 +13,7 @@ use crate::{
         runner::{Suite, claims},
         until, zip,
     },
-    recounts,
+    recounts, scrub,
     vm::Vm,
     workload::{TOPIC, Workload},
 };
@@ -43,6 +43,7 @@ pub fn suites() -> Vec<Suite<Lab>> {
                 epochs::a_master_whose_epoch_the_controllers_lack_says_what_to_type,
                 failover::masters_go_on_without_the_host_of_their_slaves,
                 failover::ten_losses_of_a_host_need_no_person_and_lose_nothing,
+                scrub::a_slave_sends_the_operator_to_the_damaged_member_that_it_waits_for,
                 bring_up::stopping_the_hosts_leaves_no_abort_file,
             ],
         },

@@ -3,11 +3,13 @@
 use crate::{
     bring_up,
     commit_logs::{GROUPS, Log, all_logs_agree},
+    failover::until_both_have_two_copies,
     joining,
     lab::Lab,
     losses::BODY,
     members::runs_as_master,
     one_file::share_a_secret,
+    operations::ok,
     power::until_back,
     real::{
         LONG, Sender,
@@ -17,7 +19,9 @@ use crate::{
     scrub,
     truth::notices,
     vm::{self, DATA},
+    workload::TOPIC,
 };
+use rocketmq_agent_domain::vocabulary::Role;
 use serde_json::Value;
 use std::{fs, os::unix::fs::FileExt, path::PathBuf};
 
@@ -184,6 +188,33 @@ pub fn damage_in_both_copies_costs_only_the_damaged_message(lab: &mut Lab) {
     all_logs_agree(lab);
     assert!(lab.instance("vm2", "broker-b").unwrap().max_offset >= end, "the messages behind it are kept");
     println!("  {}", lab.until_reason("vm2", "broker-b", "log-range-lost"));
+}
+
+/// Only the master has the damaged message, and the controllers may elect no other member.
+pub fn a_slave_sends_the_operator_to_the_damaged_member_that_it_waits_for(lab: &mut Lab) {
+    let group = GROUPS[0];
+    let (master, slave) = (lab.master_of(group), lab.in_role(group, Role::Slave)[0]);
+    let reason = |host| lab.instance(host, group).ok().and_then(|it| it.reasons.into_iter().next());
+    ok(lab.host(slave), &format!("stop {group} --now"));
+    until(LONG, "it is alone", || lab.instance(master, group).is_ok_and(|it| it.access.copies == Some(1)));
+    let sender = Sender::start_sized(lab, TOPIC, "alone", 50, 1 << 10);
+    sender.until_acknowledged_by(group, 50);
+    sender.stop_with_retries();
+    let log = Log::new(lab, master, group);
+    let at = log.start_of_last(10);
+    let (start, path) = log.files().into_iter().rfind(|(start, _)| *start <= at).unwrap();
+    flip(path, at - start + BODY);
+    lab.host(master).ok(&["systemctl", "kill", "--signal=KILL", &format!("rocketmq-{group}")]);
+    lab.until_reason(master, group, "log-damaged");
+    lab.host(slave).exec(&["rocketmq-agent", "start", group]);
+    let look = format!("run `rocketmq-agent explain {group}` on {master}");
+    until(LONG, "the slave names the master's host", || reason(slave).is_some_and(|it| it.fix.contains(&look)));
+    let said = vm::text(&lab.host(slave).exec(&["rocketmq-agent", "explain"]));
+    println!("{said}");
+    assert!(said.contains("--accept-loss") && !said.contains("group promote") && !said.contains("is down"), "{said}");
+    scrubbed(lab, master, &[group, "--accept-loss"], 0);
+    until_both_have_two_copies(lab);
+    all_logs_agree(lab);
 }
 
 /// A file in the place of the folder for replaced bytes lets every repair fail.

@@ -62,6 +62,11 @@ findings! {
         "wait: it starts after the election"
         => "它的组还没有主节点；{host} 上的成员正在运行，可以当选",
         "请等待：它会在选举之后启动";
+    CANDIDATE_IS_HELD: "waits-for-election",
+        "its group has no master, and the member on {host}, which can be elected, does not run: {of.what}",
+        "run `rocketmq-agent explain {instance}` on {host}"
+        => "它的组没有主节点，而 {host} 上可以当选的成员没有运行：{of.what}",
+        "在 {host} 上运行 `rocketmq-agent explain {instance}`";
     WAITS_FOR_ELECTION: "waits-for-election",
         "its group has no master, and the member on {hosts} may have messages that it lacks",
         "start {hosts}. If it is lost: `rocketmq-agent group promote {instance}`"

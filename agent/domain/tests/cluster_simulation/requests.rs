@@ -137,6 +137,10 @@ impl World {
             Question::MissingAddress | Question::Room(_) => Answer::Obstacle(None),
             Question::Seat => Answer::Seat(self.seat(seeker)),
             Question::Extent(_) | Question::Glance(_) => Answer::Extent(heard(self.extent_of(at, other, name))?),
+            Question::Report(_) => {
+                let report = heard(self.hosts[other].report.as_ref().filter(|_| self.hears(at, other)))?;
+                Answer::Report(report.instances.iter().find(|it| it.instance.as_str() == name).cloned().map(Box::new))
+            }
             Question::Broker(_) => {
                 let log = |role, it: &Store| Extent {
                     role,

@@ -14,7 +14,7 @@ use crate::{
     },
     placement::timeline::Timeline,
     rocketmq::commit_log::Extent,
-    vocabulary::{HostName, Role},
+    vocabulary::{Cause, HostName, Role},
 };
 
 fn peer(host: &HostName, own_role: Role) -> Peer {
@@ -99,14 +99,27 @@ impl Attempt<'_> {
         )
     }
 
-    /// Advises a promotion only if no member runs that the controllers may elect.
+    /// Advises a promotion only if no member that the controllers may elect runs, or has a step that lets it run.
     fn await_election<T>(&mut self, hosts: &[HostName]) -> Flow<T> {
+        let mut held = None;
         for host in hosts {
-            if self.glance(host)?.is_some_and(|it| it.running) {
-                return waits(finding::ELECTION_IS_NEAR.with(&[("host", host)]));
+            match self.glance(host)? {
+                Some(other) if other.running => return waits(finding::ELECTION_IS_NEAR.with(&[("host", host)])),
+                Some(_) if held.is_none() => held = self.hold_on(host)?,
+                _ => {}
             }
         }
-        self.await_members(hosts)
+        held.map_or_else(|| self.await_members(hosts), waits)
+    }
+
+    /// Tells why the agent of a host keeps its member stopped. `None` if that member fails, or waits for this one.
+    fn hold_on(&mut self, host: &HostName) -> Flow<Option<Cause>> {
+        let report = heard(ask!(self, Question::Report(host.clone()), Report))?.ok().flatten();
+        let reason = report.filter(|it| it.failures == 0).and_then(|it| it.reasons.into_iter().next());
+        Ok(reason.filter(|it| !finding::WAITS_FOR_ELECTION.is(it)).map(|reason| {
+            let instance = &self.facts.instance.launch.instance;
+            finding::CANDIDATE_IS_HELD.telling(Some(&reason), &[("host", Some(host)), ("instance", Some(instance))])
+        }))
     }
 
     fn glance(&mut self, host: &HostName) -> Flow<Option<Extent>> {
@@ -150,8 +163,9 @@ impl Attempt<'_> {
 
     /// Sets aside what a running master lacks, which RocketMQ would cut off without a word.
     fn follow_elected(&mut self, master: &HostName, group: &Group) -> Flow<Standing> {
-        // It would copy the master's epochs.
-        if heard(ask!(self, Question::Epochs(master.clone()), Epochs))?.is_ok_and(|it| is_ahead(&it, group.epoch)) {
+        let epochs = heard(ask!(self, Question::Epochs(master.clone()), Epochs))?;
+        // It would copy them.
+        if epochs.as_ref().is_ok_and(|it| is_ahead(it, group.epoch)) {
             return waits(finding::MASTER_AHEAD.with(&[("host", master)]));
         }
         let (peer, missed) = (&peer(master, Role::Slave), self.facts.missed());
@@ -167,7 +181,7 @@ impl Attempt<'_> {
             Some(_) if own.min.is_none() && !is_to_resync => Grounds::Compared,
             Some(Err(failure)) => self.without_agent(peer, &own, &failure.why())?,
             Some(Ok(other)) => {
-                let mut epochs = ask!(self, Question::Epochs(master.clone()), Epochs)?;
+                let mut epochs = epochs.map_err(Halt::Failure)?;
                 if epochs.is_empty() {
                     return Err(Halt::Failure(Failure::Silence(text!(
                         "its master has no epoch yet",

@@ -5,10 +5,15 @@ use super::*;
 use crate::{
     admission::elected::{Epoch, Known},
     desired::{HostFacts, Java, desired},
+    health::{
+        self,
+        report::{InstanceReport, State},
+    },
     placement::place,
     rocketmq::commit_log::{Extent, Filled, TailState},
+    scrub::{Damage, Kind},
     topology::read,
-    vocabulary::Size,
+    vocabulary::{Cause, Size},
 };
 
 const FILE: &str = "[cluster]\nmode = \"2m-2s-sync\"\n[rocketmq]\nversion = \"5.5.0\"\n\
@@ -28,6 +33,8 @@ struct Scene {
     is_emptied: bool,
     /// What the controllers say. With it, the master is a member of their mode.
     group: Option<Group>,
+    /// What the other agent says about its member.
+    report: Option<InstanceReport>,
 }
 
 impl Scene {
@@ -84,8 +91,11 @@ impl Scene {
             }
             Request::Ask(Question::MissingAddress) | Request::Repair(Repair::Damage) => Answer::Obstacle(None),
             Request::Ask(Question::Seat) => Answer::Seat(Seat::Kept),
-            Request::Ask(Question::Extent(_)) if self.has_agent => Answer::Extent(log(self.slave.unwrap())),
-            Request::Ask(Question::Extent(_)) => return Err(Failure::Silence("no answer".into())),
+            Request::Ask(Question::Extent(_) | Question::Glance(_)) => match self.has_agent {
+                true => Answer::Extent(log(self.slave.unwrap())),
+                false => return Err(Failure::Silence("no answer".into())),
+            },
+            Request::Ask(Question::Report(_)) => Answer::Report(self.report.clone().map(Box::new)),
             Request::Ask(Question::Broker(_)) => {
                 Answer::Broker(BrokerView { log: self.slave.map(log), ..BrokerView::default() })
             }
@@ -223,4 +233,23 @@ fn no_member_follows_a_master_that_is_ahead_of_the_controllers() {
     let master = Known { id: 2, host: "vm2".parse().ok(), is_alive: true, is_master: true };
     let outcome = Scene { has_agent: true, slave: Some(2000), ..member(1, 27, master) }.outcome();
     assert!(matches!(&outcome, Step::Wait(it) if it.cause.what.contains("more elections")), "{outcome:?}");
+}
+
+#[test]
+fn a_member_advises_no_promotion_while_the_one_in_sync_has_a_step_of_its_own() {
+    let instance = health::member::tests::instance("controller");
+    let advises_promotion = |reason: Option<Cause>, failures| {
+        let (state, reasons) = (State::Stopped, Vec::from_iter(reason.clone()));
+        let report = Some(InstanceReport { state, reasons, failures, ..InstanceReport::new(&instance) });
+        let in_sync = Known { id: 2, host: "vm2".parse().ok(), is_alive: false, is_master: false };
+        match (Scene { has_agent: reason.is_some(), slave: Some(2000), report, ..member(1, 602, in_sync) }).outcome() {
+            Step::Wait(it) => it.cause.fix.contains("group promote"),
+            other => panic!("{other:?}"),
+        }
+    };
+    let damaged = Damage::new(Kind::Cut, 700..900).cause(&instance.launch.instance, 0);
+    assert!(!advises_promotion(Some(damaged), 0));
+    assert!(advises_promotion(None, 0), "its host is silent");
+    assert!(advises_promotion(Some(finding::WAITS_FOR_ELECTION.with(&[])), 0), "it waits for this member");
+    assert!(advises_promotion(Some(health::finding::STOPPED.with(&[])), 3), "it cannot start");
 }
