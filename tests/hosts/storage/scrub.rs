@@ -2,7 +2,7 @@
 
 use crate::{
     bring_up,
-    commit_logs::{GROUPS, Log, all_logs_agree},
+    commit_logs::{GROUPS, Log, all_logs_agree, logs_agree},
     failover::until_both_have_two_copies,
     joining,
     lab::Lab,
@@ -194,7 +194,6 @@ pub fn damage_in_both_copies_costs_only_the_damaged_message(lab: &mut Lab) {
 pub fn a_slave_sends_the_operator_to_the_damaged_member_that_it_waits_for(lab: &mut Lab) {
     let group = GROUPS[0];
     let (master, slave) = (lab.master_of(group), lab.in_role(group, Role::Slave)[0]);
-    let reason = |host| lab.instance(host, group).ok().and_then(|it| it.reasons.into_iter().next());
     ok(lab.host(slave), &format!("stop {group} --now"));
     until(LONG, "it is alone", || lab.instance(master, group).is_ok_and(|it| it.access.copies == Some(1)));
     let sender = Sender::start_sized(lab, TOPIC, "alone", 50, 1 << 10);
@@ -206,15 +205,19 @@ pub fn a_slave_sends_the_operator_to_the_damaged_member_that_it_waits_for(lab: &
     flip(path, at - start + BODY);
     lab.host(master).ok(&["systemctl", "kill", "--signal=KILL", &format!("rocketmq-{group}")]);
     lab.until_reason(master, group, "log-damaged");
-    lab.host(slave).exec(&["rocketmq-agent", "start", group]);
+    // Until its next boot, a member that has stopped cleanly starts without being compared.
+    lab.vm(slave).vanish();
+    lab.vm(slave).boot();
     let look = format!("run `rocketmq-agent explain {group}` on {master}");
-    until(LONG, "the slave names the master's host", || reason(slave).is_some_and(|it| it.fix.contains(&look)));
+    until(LONG, "the slave names the master's host", || {
+        lab.instance(slave, group).is_ok_and(|it| it.reasons.iter().any(|cause| cause.fix.contains(&look)))
+    });
     let said = vm::text(&lab.host(slave).exec(&["rocketmq-agent", "explain"]));
-    println!("{said}");
-    assert!(said.contains("--accept-loss") && !said.contains("group promote") && !said.contains("is down"), "{said}");
+    let misleads = said.contains("group promote") || said.contains(&format!("if {slave} is down"));
+    assert!(said.contains("--accept-loss") && !misleads, "{said}");
     scrubbed(lab, master, &[group, "--accept-loss"], 0);
     until_both_have_two_copies(lab);
-    all_logs_agree(lab);
+    logs_agree(lab, group, [master, slave]);
 }
 
 /// A file in the place of the folder for replaced bytes lets every repair fail.

@@ -12,6 +12,7 @@ use crate::{
         elected::{Epoch, Way, fork_since, is_ahead, way},
         finding,
     },
+    health::report::State,
     placement::timeline::Timeline,
     rocketmq::commit_log::Extent,
     vocabulary::{Cause, HostName, Role},
@@ -112,10 +113,10 @@ impl Attempt<'_> {
         held.map_or_else(|| self.await_members(hosts), waits)
     }
 
-    /// Tells why the agent of a host keeps its member stopped. `None` if that member fails, or waits for this one.
+    /// Tells why the agent of a host keeps its member stopped. `None` if that member keeps failing, or waits for this one.
     fn hold_on(&mut self, host: &HostName) -> Flow<Option<Cause>> {
         let report = heard(ask!(self, Question::Report(host.clone()), Report))?.ok().flatten();
-        let reason = report.filter(|it| it.failures == 0).and_then(|it| it.reasons.into_iter().next());
+        let reason = report.filter(|it| it.state == State::Stopped).and_then(|it| it.reasons.into_iter().next());
         Ok(reason.filter(|it| !finding::WAITS_FOR_ELECTION.is(it)).map(|reason| {
             let instance = &self.facts.instance.launch.instance;
             finding::CANDIDATE_IS_HELD.telling(Some(&reason), &[("host", Some(host)), ("instance", Some(instance))])

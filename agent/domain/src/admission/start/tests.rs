@@ -238,9 +238,9 @@ fn no_member_follows_a_master_that_is_ahead_of_the_controllers() {
 #[test]
 fn a_member_advises_no_promotion_while_the_one_in_sync_has_a_step_of_its_own() {
     let instance = health::member::tests::instance("controller");
-    let advises_promotion = |reason: Option<Cause>, failures| {
-        let (state, reasons) = (State::Stopped, Vec::from_iter(reason.clone()));
-        let report = Some(InstanceReport { state, reasons, failures, ..InstanceReport::new(&instance) });
+    let advises_promotion = |reason: Option<Cause>, state| {
+        let reasons = Vec::from_iter(reason.clone());
+        let report = Some(InstanceReport { state, reasons, failures: 1, ..InstanceReport::new(&instance) });
         let in_sync = Known { id: 2, host: "vm2".parse().ok(), is_alive: false, is_master: false };
         match (Scene { has_agent: reason.is_some(), slave: Some(2000), report, ..member(1, 602, in_sync) }).outcome() {
             Step::Wait(it) => it.cause.fix.contains("group promote"),
@@ -248,8 +248,8 @@ fn a_member_advises_no_promotion_while_the_one_in_sync_has_a_step_of_its_own() {
         }
     };
     let damaged = Damage::new(Kind::Cut, 700..900).cause(&instance.launch.instance, 0);
-    assert!(!advises_promotion(Some(damaged), 0));
-    assert!(advises_promotion(None, 0), "its host is silent");
-    assert!(advises_promotion(Some(finding::WAITS_FOR_ELECTION.with(&[])), 0), "it waits for this member");
-    assert!(advises_promotion(Some(health::finding::STOPPED.with(&[])), 3), "it cannot start");
+    assert!(!advises_promotion(Some(damaged), State::Stopped));
+    assert!(advises_promotion(None, State::Unknown), "its host is silent");
+    assert!(advises_promotion(Some(finding::WAITS_FOR_ELECTION.with(&[])), State::Stopped), "it waits for this member");
+    assert!(advises_promotion(Some(health::finding::STOPPED.with(&[])), State::Quarantined), "it cannot start");
 }
