@@ -55,7 +55,7 @@ pub fn suites() -> Vec<Suite<Lab>> {
                 recounts::a_controller_with_an_older_or_empty_store_catches_up_in_a_quiet_cluster,
                 recounts::groups_that_are_far_ahead_outlive_a_host,
                 recounts::a_controller_that_has_caught_up_counts_right_when_it_leads,
-                recounts::groups_that_are_far_ahead_name_a_switchover_that_mends_them,
+                recounts::groups_that_are_far_ahead_name_the_command_that_mends_them,
                 bring_up::stopping_the_hosts_leaves_no_abort_file,
             ],
         },

@@ -65,8 +65,8 @@ fn by_rank(lab: &Lab) -> [&'static str; 3] {
 }
 
 /// Has the brokers learn epochs from a controller that has counted many times, and then has the controllers count right.
-/// No agent watches, so none restarts that controller.
-fn brokers_get_ahead(lab: &Lab) {
+/// No agent watches, so none restarts that controller. `running` counts each group's members that run.
+fn brokers_get_ahead(lab: &Lab, running: [usize; 2]) {
     let [first, late, third] = by_rank(lab);
     let (before, members) = (counts(lab).unwrap(), members(lab));
     systemctl(lab, &HOSTS, "stop", "agent");
@@ -79,7 +79,8 @@ fn brokers_get_ahead(lab: &Lab) {
     log_grows(lab, 1);
     systemctl(lab, &[first], "stop", "controller");
     systemctl(lab, &[third], "start", "controller");
-    let are_ahead = |at: usize| listed(lab, &members[at]).iter().all(|it| *it > Some(before[at] + 10));
+    let are_ahead =
+        |at: usize| listed(lab, &members[at]).iter().filter(|it| **it > Some(before[at] + 10)).count() == running[at];
     until(LONG, "the brokers believe it", || are_ahead(0) && are_ahead(1));
     systemctl(lab, &[late, third], "stop", "controller");
     systemctl(lab, &[late, third], "start", "controller");
@@ -144,7 +145,7 @@ pub fn a_controller_with_an_older_or_empty_store_catches_up_in_a_quiet_cluster(l
 pub fn groups_that_are_far_ahead_outlive_a_host(lab: &mut Lab) {
     elect(lab, ["vm1", "vm2"]);
     let mut clients = Workload::start(lab, "ahead");
-    brokers_get_ahead(lab);
+    brokers_get_ahead(lab, [2, 2]);
     until_both_have_two_copies(lab);
     let began = Instant::now();
     lab.vm("vm1").vanish();
@@ -156,18 +157,28 @@ pub fn groups_that_are_far_ahead_outlive_a_host(lab: &mut Lab) {
     elections_work(lab, clients);
 }
 
-pub fn groups_that_are_far_ahead_name_a_switchover_that_mends_them(lab: &mut Lab) {
-    let clients = Workload::start(lab, "mended");
-    brokers_get_ahead(lab);
-    for group in GROUPS {
-        until_both_have_two_copies(lab);
-        let (master, switchover) = (lab.master_of(group), format!("group switchover {group}"));
-        let warnings = || lab.instance(master, group).map(|it| it.warnings).unwrap_or_default();
-        until(LONG, "it warns", || warnings().iter().any(|it| it.id == "epoch-ahead" && it.fix.contains(&switchover)));
+/// The slave of the second group is stopped, so no switchover can mend that one.
+pub fn groups_that_are_far_ahead_name_the_command_that_mends_them(lab: &mut Lab) {
+    let (clients, [whole, short]) = (Workload::start(lab, "mended"), GROUPS);
+    let follows_advice = |group, command: String, flag| {
+        let master = lab.master_of(group);
+        let causes = || lab.instance(master, group).map(|it| [it.reasons, it.warnings].concat()).unwrap_or_default();
+        until(LONG, "it warns", || causes().iter().any(|it| it.id == "epoch-ahead" && it.fix.contains(&command)));
         let began = Instant::now();
-        print!("{}", ok(lab.host(master), &format!("{switchover} --yes")));
-        println!("  {group} has moved after {:.0?}", began.elapsed());
-        assert_ne!(lab.master_of(group), master);
-    }
+        print!("{}", ok(lab.host(master), &format!("{command} {flag}")));
+        println!("  `{command}` took {:.0?}", began.elapsed());
+    };
+    let (master, slave) = (lab.master_of(short), lab.host(lab.in_role(short, Role::Slave)[0]));
+    ok(slave, &format!("stop {short} --now"));
+    until(LONG, "it is alone", || lab.instance(master, short).is_ok_and(|it| it.access.copies == Some(1)));
+    brokers_get_ahead(lab, [2, 1]);
+    follows_advice(short, format!("restart {short}"), "--now");
+    let is_counted = || counts(lab).is_some_and(|all| listed(lab, &members(lab)[1]).contains(&Some(all[1])));
+    until(Duration::from_secs(90), "one restart replaces its epochs", is_counted);
+    ok(slave, &format!("start {short}"));
+    until_both_have_two_copies(lab);
+    let master = lab.master_of(whole);
+    follows_advice(whole, format!("group switchover {whole}"), "--yes");
+    assert_ne!(lab.master_of(whole), master);
     elections_work(lab, clients);
 }
