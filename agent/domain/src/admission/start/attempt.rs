@@ -3,6 +3,7 @@
 use super::{Answer, Facts, Failure, Notes, Peer, Question, Request};
 use crate::{
     admission::{Grounds, Member, Pending, enough, finding},
+    health::report::InstanceReport,
     rocketmq::commit_log::{Extent, TailState},
     vocabulary::{Cause, HostName, Role},
 };
@@ -115,6 +116,11 @@ impl<'a> Attempt<'a> {
             return self.waits(finding::COMPARING.with(&[("host", host)]));
         }
         Ok(answer)
+    }
+
+    /// Returns what the agent of another host reports of its member; `None` if it is silent or has none.
+    pub fn report_of(&mut self, host: &HostName) -> Flow<Option<Box<InstanceReport>>> {
+        Ok(heard(ask!(self, Question::Report(host.clone()), Report))?.ok().flatten())
     }
 
     /// Returns the first difference in a range. It looks as far back as a member in the role `depth` may have lost pages.

@@ -115,8 +115,8 @@ impl Attempt<'_> {
 
     /// Tells why the agent of a host keeps its member stopped. `None` if that member keeps failing, or waits for this one.
     fn hold_on(&mut self, host: &HostName) -> Flow<Option<Cause>> {
-        let report = heard(ask!(self, Question::Report(host.clone()), Report))?.ok().flatten();
-        let reason = report.filter(|it| it.state == State::Stopped).and_then(|it| it.reasons.into_iter().next());
+        let stopped = self.report_of(host)?.filter(|it| it.state == State::Stopped);
+        let reason = stopped.and_then(|it| it.reasons.into_iter().next());
         Ok(reason.filter(|it| !finding::WAITS_FOR_ELECTION.is(it)).map(|reason| {
             let instance = &self.facts.instance.launch.instance;
             finding::CANDIDATE_IS_HELD.telling(Some(&reason), &[("host", Some(host)), ("instance", Some(instance))])

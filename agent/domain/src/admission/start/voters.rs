@@ -56,7 +56,7 @@ impl Attempt<'_> {
         if let Some(log) = view.and_then(|it| it.log) {
             return Ok(Some(log));
         }
-        let report = heard(ask!(self, Question::Report(host.clone()), Report))?.ok().flatten();
+        let report = self.report_of(host)?;
         Ok(report.filter(|it| it.reasons.iter().any(|cause| WAITS_FOR_MEMBERS.is(cause))).map(|_| Extent::default()))
     }
 }
