@@ -10,6 +10,7 @@ use crate::{
     },
     host::files::reserve,
     replicas::admission::Admission,
+    supervise::systemd,
 };
 use rocketmq_agent_domain::{
     language::Text,
@@ -71,6 +72,12 @@ impl Admit {
         show_token(&settings);
         reserve::locate(&settings.state_dir);
         let (admission, name) = (Admission::of_host(&settings), &self.member.instance);
+        // `systemctl restart` starts this command while the broker still stops.
+        if admission.permit(name).is_some()
+            && let Err(error) = systemd::await_stop(&settings.names, name).await
+        {
+            tracing::warn!(instance = %name, "{name}: cannot tell whether it is stopping: {}", chain(&error));
+        }
         admission.review_if_stopped(name);
         admission.seek_permit(name).await;
         Ok(exit_code::code(exit_code::OK))
@@ -113,7 +120,7 @@ impl AwaitPermit {
             // The next start of the unit runs `admit` again.
             anyhow::ensure!(
                 permit.is_none() || began.elapsed() < REVIEW,
-                "its commit log is damaged or was not closed, and was not compared"
+                "its commit log must be compared again, and its admission has not done that"
             );
             let pending = admission.pending(&self.instance);
             let waits = || text!("waiting for permission to start", "等待准许启动");

@@ -39,6 +39,7 @@ pub fn suites() -> Vec<Suite<Lab>> {
                 failover::init_sets_up_two_hosts_and_a_witness,
                 epochs::an_election_in_a_quiet_group_moves_consumers_back,
                 failover::a_killed_master_is_compared_before_it_follows,
+                failover::a_master_that_systemctl_restarts_is_compared_before_it_follows,
                 epochs::members_that_ignore_the_controllers_serve_again_without_a_person,
                 epochs::a_master_whose_epoch_the_controllers_lack_says_what_to_type,
                 failover::masters_go_on_without_the_host_of_their_slaves,
@@ -148,14 +149,25 @@ pub fn all_is_well(lab: &Lab, mut clients: Workload) {
     clients.all_is_delivered(lab);
 }
 
-pub fn a_killed_master_is_compared_before_it_follows(lab: &mut Lab) {
-    let (clients, group) = (Workload::start(lab, "killed"), GROUPS[0]);
+/// `verb` is how `systemctl` ends the master of the first group.
+fn master_gets_a_new_permit(lab: &Lab, clients: Workload, verb: [&str; 2], limit: Duration) {
+    let group = GROUPS[0];
     let vm = lab.host(lab.master_of(group));
     let permits = || vm.journal(&format!("rocketmq-admission@{group}"), 500).matches("may start").count();
     let before = permits();
-    assert!(vm.exec(&["systemctl", "kill", "--signal=KILL", &format!("rocketmq-{group}")]).status.success());
-    until(LONG, "it has a new permit", || permits() > before);
+    assert!(vm.exec(&["systemctl", verb[0], verb[1], &format!("rocketmq-{group}")]).status.success());
+    until(limit, "it has a new permit", || permits() > before);
     all_is_well(lab, clients);
+}
+
+pub fn a_killed_master_is_compared_before_it_follows(lab: &mut Lab) {
+    master_gets_a_new_permit(lab, Workload::start(lab, "killed"), ["kill", "--signal=KILL"], LONG);
+}
+
+/// systemd starts the admission while the JVM still stops. The limit ends before the unit would give up and try again.
+pub fn a_master_that_systemctl_restarts_is_compared_before_it_follows(lab: &mut Lab) {
+    let clients = Workload::start(lab, "restarted");
+    master_gets_a_new_permit(lab, clients, ["restart", "--no-block"], Duration::from_secs(110));
 }
 
 /// Prints how soon a master that waited for all members acknowledges alone.

@@ -151,6 +151,9 @@ impl World {
                 Some(process) if process.answers || now < process.due => {}
                 Some(process) if process.is_stopping => {
                     store.flush();
+                    if process.role == Role::Member {
+                        (unit.permit, unit.search) = (None, Search::default());
+                    }
                     (store.is_unclean, unit.process) = (false, None);
                 }
                 Some(process) if Some(process.version) == broken => {

@@ -25,7 +25,7 @@ use rocketmq_agent_domain::{
     },
     desired::{Instance, launch::Launch},
     health::{
-        finding::{EPOCH_AHEAD, SLAVE_AHEAD, TOPICS_DELETED},
+        finding::{SLAVE_AHEAD, TOPICS_DELETED},
         report::{HostReport, InstanceReport, State},
     },
     observed::Observed,
@@ -137,12 +137,6 @@ impl<S: Supervisor> Reconciler<S> {
                     continue;
                 }
                 self.note_end(launch, instance);
-            }
-            // The restart that its advice names must replace its epochs, and only an admission does that.
-            if instance.reasons.iter().any(|cause| EPOCH_AHEAD.is(cause))
-                && let Err(error) = self.admission.revoke(name)
-            {
-                warn!(instance = %name, "{name}: {:#}", anyhow::Error::from(error));
             }
             let Some(cause) = instance.reasons.iter().find(|cause| SLAVE_AHEAD.is(cause)) else { continue };
             let grounds = self.admission.permit(name).map(|permit| permit.grounds);

@@ -1,13 +1,13 @@
 //! Keeps a member from starting on a damaged commit log. RocketMQ refuses a cut file, and silently drops everything
 //! behind a broken message in its last files. So every start checks these files, even one that has a permit.
 //!
-//! A member with controllers also needs a new permit after a crash, because its group may have elected another master.
-//! So does a master with an open branch after any stop: consumers may have read its slave's branch meanwhile.
+//! A member with controllers needs a new permit after any stop, because its group may have elected another master. So
+//! does a master with an open branch: consumers may have read its slave's branch meanwhile.
 
 use super::{Admission, PERMIT, Written, seeker::Seeker};
 use crate::{
     cluster::sync::PairError,
-    host::{clock, presence, unprivileged},
+    host::{clock, hands, presence, unprivileged},
     replicas::scrub::Scrubber,
     store::{
         branches,
@@ -45,10 +45,11 @@ impl Admission {
         let written =
             written.filter(|it| it.boot == self.boot && !it.is_voter && clock::now().since(it.permit.at) >= age)?;
         let has_branch = |home: &Path| branches::note(home).read().may_be(|all| all.is_open());
+        let has_crashed =
+            |abort: &Path| unprivileged::run(self.account, || presence::of(abort).may_be_present()).unwrap_or(true);
+        // The admission of a member writes its epochs, so with hands off a clean restart would wait for a person.
         if written.home.as_deref().is_some_and(has_branch)
-            || written.abort.is_some_and(|file| {
-                unprivileged::run(self.account, || presence::of(&file).may_be_present()).unwrap_or(true)
-            })
+            || written.abort.is_some_and(|abort| !hands::are_off() || has_crashed(&abort))
         {
             return Some(written.permit.at);
         }
@@ -60,7 +61,7 @@ impl Admission {
     /// Deletes the permit of a stopped instance whose log is in doubt, so that it is repaired and compared first.
     pub fn review(&self, name: &InstanceName) {
         if self.doubted(name, CHECKED).is_some() {
-            tracing::warn!(instance = %name, "{name}: its commit log is damaged, open or on its own branch, and is compared before it starts");
+            tracing::info!(instance = %name, "{name}: its commit log is compared again before it starts");
             if let Err(error) = fs::remove_file(self.path(name, PERMIT)) {
                 tracing::warn!(instance = %name, "{name}: cannot delete its permit: {error}");
             }
@@ -153,6 +154,20 @@ mod tests {
     use super::*;
     use crate::config::settings::Settings;
     use rocketmq_agent_domain::admission::branch::Branches;
+
+    #[test]
+    fn a_member_with_controllers_does_not_restart_on_its_old_permit_after_a_clean_stop() {
+        let (home, name) = (tempfile::tempdir().unwrap(), "broker-a".parse().unwrap());
+        let admission = Admission::embedded(&Settings { state_dir: home.path().to_owned(), ..Settings::default() });
+        for (at, stays) in [(clock::now(), true), (Timestamp(1), false)] {
+            let abort = home.path().join("abort");
+            let permit =
+                serde_json::json!({"at": at, "partner": "vm2", "on": "alone", "boot": admission.boot, "abort": abort});
+            admission.write(&admission.path(&name, PERMIT), &permit).unwrap();
+            admission.review(&name);
+            assert_eq!(admission.permit(&name).is_some(), stays);
+        }
+    }
 
     #[test]
     fn a_master_with_an_open_branch_does_not_restart_on_its_old_permit() {

@@ -166,6 +166,11 @@ impl Snapshot {
         self.active == "deactivating"
     }
 
+    /// Whether it stops, or has a job that waits to stop it.
+    pub fn is_due_to_stop(&self) -> bool {
+        self.is_stopping() || self.active == "active" && self.has_job
+    }
+
     /// Whether a job ended the process with this pid. After any other end, systemd is about to restart it
     /// (`Restart=always`). If a person has changed that setting (`systemctl edit`), a crash still has another result.
     pub fn was_told_to_stop(&self, pid: u32) -> bool {

@@ -25,6 +25,7 @@ pub use clock::{await_time_server, clock_is_synchronised};
 pub use drain::is_stopping;
 pub use own::{lacks_unit, limit_memory, start_agent};
 pub use release::{fit_packaged_units, misfits, release, release_for};
+pub use session::await_stop;
 
 use self::{bus::Snapshot, session::manager, still::Still};
 use super::{

@@ -2,13 +2,18 @@
 
 use super::{
     ANSWER, SupervisorError,
-    bus::{self, ManagerProxy, UnitProxy},
+    bus::{self, ManagerProxy, Snapshot, UnitProxy},
     units,
 };
 use crate::host::files::{self, Doing};
-use rocketmq_agent_domain::desired::unit::FIRST_LINE;
+use rocketmq_agent_domain::{
+    desired::unit::{self, FIRST_LINE},
+    vocabulary::{InstanceName, LocalNames},
+};
 use std::time::{Duration, Instant};
 use zbus::{Connection, connection::Builder, proxy::CacheProperties};
+
+const PAUSE: Duration = Duration::from_millis(100);
 
 pub(super) struct Session {
     pub connection: Connection,
@@ -22,6 +27,18 @@ pub(super) fn failed(unit: &str) -> impl Fn(zbus::Error) -> SupervisorError {
 pub(super) async fn manager(connection: &Connection) -> Result<ManagerProxy<'static>, SupervisorError> {
     let proxy = ManagerProxy::new(connection).await;
     proxy.map_err(|source| SupervisorError::bus(text!("reach systemd", "连接 systemd"), source))
+}
+
+/// Waits while systemd stops an instance, or is about to.
+///
+/// # Errors
+/// systemd does not answer.
+pub async fn await_stop(names: &LocalNames, instance: &InstanceName) -> Result<(), SupervisorError> {
+    let (unit, session) = (unit::name(names, instance).map_err(SupervisorError::unit)?, Session::open().await?);
+    while Snapshot::take(&session.connection, &unit).await.map_err(failed(&unit))?.is_due_to_stop() {
+        tokio::time::sleep(PAUSE).await;
+    }
+    Ok(())
 }
 
 impl Session {
@@ -50,7 +67,7 @@ impl Session {
                     (job, state, _) if (job, state) == (0, "failed") || began.elapsed() > ANSWER => {
                         return Err(zbus::Error::Failure(format!("ActiveState={state}")));
                     }
-                    _ => tokio::time::sleep(Duration::from_millis(100)).await,
+                    _ => tokio::time::sleep(PAUSE).await,
                 }
             }
         };
