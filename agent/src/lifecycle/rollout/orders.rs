@@ -115,6 +115,7 @@ struct AtOnce {
     /// How many reports were published since. After two, the loop has seen the order.
     reports: u8,
     last_report: Timestamp,
+    said: Text,
 }
 
 /// The orders being followed.
@@ -125,8 +126,9 @@ pub(super) struct Orders {
     gated_pid: Option<u32>,
     /// When that order came.
     gated_at: Option<Instant>,
-    at_once: Vec<AtOnce>,
+    /// What that order was told last.
     said: Text,
+    at_once: Vec<AtOnce>,
 }
 
 impl Orders {
@@ -219,7 +221,7 @@ impl Orders {
                 text!("a newer order to {verb} {name} replaced this one", "更新的命令 {verb} {name} 取代了这一个");
             older.order.refuse("busy", what, Text::default());
         }
-        self.at_once.push(AtOnce { order, pid: instance.pid, reports: 0, last_report: own.at });
+        self.at_once.push(AtOnce { order, pid: instance.pid, reports: 0, last_report: own.at, said: Text::default() });
     }
 
     /// Adds the orders that skip the gate to what the loop is told.
@@ -273,7 +275,7 @@ impl Orders {
                 it.order.done();
             } else {
                 let why = seen.reasons.first().filter(|_| !matches!(seen.state, State::Ready | State::Stopping));
-                say(&it.order, &mut self.said, text!("is {}", "{}", seen.state), why.cloned());
+                say(&it.order, &mut it.said, text!("is {}", "{}", seen.state), why.cloned());
             }
             // Until the loop has seen the order, keep it even if the terminal is gone.
             !is_over && (it.reports < 2 || !it.order.progress.is_closed())

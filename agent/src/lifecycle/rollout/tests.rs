@@ -106,6 +106,17 @@ fn a_stop_reaches_a_process_that_started_after_the_order() {
 }
 
 #[test]
+fn each_start_is_told_what_its_instance_waits_for() {
+    let (mut orders, own) = (Orders::default(), host_with(None));
+    for _ in 0..2 {
+        let mut told = give(&mut orders, ByHand::Start, &own);
+        orders.look_at(&own);
+        orders.look_at(&own);
+        assert!(matches!(told.try_recv(), Ok(Progress::Says(_))) && told.try_recv().is_err());
+    }
+}
+
+#[test]
 fn an_order_that_another_replaces_is_told_so() {
     let (mut orders, own) = (Orders::default(), host_with(None));
     let mut told = give(&mut orders, ByHand::Start, &own);
