@@ -3,6 +3,7 @@
 
 use super::{Point, Weight, backlogs::group_of, cluster};
 use crate::{
+    admission::finding::WAITS_FOR_ELECTION,
     health::{
         access::Serves,
         cluster::{ClusterReport, DOWN},
@@ -98,7 +99,7 @@ impl Scene<'_> {
         match point.weight {
             _ if point.id == DOWN => Depth::Verdict,
             _ if is_silent_host(point) && presence != Some(Presence::Runs) => Depth::Host,
-            _ if is_echo => Depth::Echo,
+            _ if is_echo || WAITS_FOR_ELECTION.is(&point.cause) && self.is_in_group_ahead(point) => Depth::Echo,
             _ if finding::EPOCH_AHEAD.is(&point.cause) => Depth::Refusal,
             _ if is_away && self.has_just_ended(point) => Depth::Absence,
             _ if group_of(&point.cause).is_some() => Depth::Other,
@@ -122,6 +123,11 @@ impl Scene<'_> {
         point.cause.is_of_previous_process() && !ENDED_UNSEEN.is(&point.cause) && is_new() == Some(true)
     }
 
+    fn is_in_group_ahead(&self, point: &Point) -> bool {
+        let group = self.report.instances().filter(|(_, it)| Some(&it.instance) == point.instance.as_ref());
+        group.flat_map(|(_, it)| it.reasons.iter().chain(&it.warnings)).any(|it| finding::EPOCH_AHEAD.is(it))
+    }
+
     fn is_idle(&self, host: Option<&HostName>) -> bool {
         self.members.iter().filter(|it| Some(it.host) == host).map(|it| it.answers).max() == Some(Serves::No)
     }
@@ -134,6 +140,9 @@ impl Scene<'_> {
         }
         if finding::DISK_DELETES.is(&cause.cause) && finding::DISK_NEARLY_FULL.is(&effect.cause) {
             return is_here;
+        }
+        if finding::EPOCH_AHEAD.is(&cause.cause) {
+            return is_in_group || cause.instance == effect.instance && WAITS_FOR_ELECTION.is(&effect.cause);
         }
         if let Some(group) = group_of(&cause.cause) {
             let is_symptom = finding::CONSUMER_STUCK.is(&effect.cause) && cause.has(Effect::Alarm);

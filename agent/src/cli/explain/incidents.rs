@@ -173,6 +173,19 @@ fn the_advice_for_an_empty_master_accepts_a_slave_that_may_be_stale() {
 }
 
 #[test]
+fn a_master_that_is_ahead_is_the_cause_of_its_slave_that_waits() {
+    let mut report = report(Scene { crashing: Some(("vm2", "broker-a")), ..Scene::default() });
+    let ahead = finding::EPOCH_AHEAD.with(&[("own", &5), ("other", &1), ("instance", &"broker-a")]);
+    let all = report.hosts.iter_mut().flat_map(|view| &mut view.report.as_mut().unwrap().instances);
+    for it in all.filter(|it| it.instance.as_str() == "broker-a") {
+        it.reasons = vec![if it.answers { ahead.clone() } else { admission::MASTER_AHEAD.with(&[("host", &"vm1")]) }];
+    }
+    let first = causes(&report).remove(0);
+    assert_eq!(first.point.cause, ahead);
+    assert!(first.effects.iter().any(|it| admission::MASTER_AHEAD.is(&it.cause)), "{first:?}");
+}
+
+#[test]
 fn a_promotion_is_advised_only_as_the_command_would_accept_it() {
     let changed = |change: fn(&mut rocketmq_agent_domain::health::report::HostReport)| {
         let mut report = report(lost());
