@@ -75,6 +75,13 @@ pub fn members_that_ignore_the_controllers_serve_again_without_a_person(lab: &mu
     all_logs_agree(lab);
 }
 
+/// Starts a slave that must not copy its master's epochs. `start` waits with it, and says why.
+pub fn slave_waits_for_its_master(lab: &Lab, host: &str, group: &str) {
+    let start = || crate::vm::text(&lab.host(host).exec(&["timeout", "20", "rocketmq-agent", "start", group]));
+    until(LONG, "the slave is held", || start().contains("has seen more elections"));
+    assert_eq!(lab.instance(host, group).unwrap().pid, None);
+}
+
 /// It still takes sends, so a person chooses the time.
 pub fn a_master_whose_epoch_the_controllers_lack_says_what_to_type(lab: &mut Lab) {
     let (mut clients, group) = (Workload::start(lab, "epochs"), GROUPS[0]);
@@ -89,9 +96,9 @@ pub fn a_master_whose_epoch_the_controllers_lack_says_what_to_type(lab: &mut Lab
         until(LONG, "it is elected again", || epoch() > before);
         clients.until_acknowledged_by(group, 100);
     });
-    until(LONG, "the slave may start", || lab.host(slave).exec(&["rocketmq-agent", "start", group]).status.success());
+    slave_waits_for_its_master(lab, slave, group);
     let says = |host, id| lab.instance(host, group).is_ok_and(|it| it.reasons.iter().any(|it| it.id.as_str() == id));
-    until(LONG, "the group is stuck", || says(master, "epoch-ahead") && says(slave, "not-in-sync"));
+    until(LONG, "the group is stuck", || says(master, "epoch-ahead") && says(slave, "waits-for-election"));
     let advice = crate::vm::text(&lab.host(master).exec(&["rocketmq-agent", "explain"]));
     assert!(advice.lines().any(|it| it.starts_with("Next:") && it.contains(&restart)), "{advice}");
     ok(lab.host(master), &restart);

@@ -1,6 +1,6 @@
 //! Tests controllers that count elections again while they catch up, and the brokers that have believed them.
 
-use super::epochs::{STORE, elect, leader};
+use super::epochs::{STORE, elect, leader, slave_waits_for_its_master};
 use crate::{
     commit_logs::{GROUPS, all_logs_agree},
     failover::{all_is_well, until_both_have_two_copies},
@@ -157,7 +157,7 @@ pub fn groups_that_are_far_ahead_outlive_a_host(lab: &mut Lab) {
     elections_work(lab, clients);
 }
 
-/// The slave of the second group is stopped, so no switchover can mend that one. It must not copy its master's epochs.
+/// The slave of the second group is stopped, so no switchover can mend that one.
 pub fn groups_that_are_far_ahead_name_the_command_that_mends_them(lab: &mut Lab) {
     let (clients, [whole, short]) = (Workload::start(lab, "mended"), GROUPS);
     let follows_advice = |group, command: String, flag| {
@@ -172,9 +172,7 @@ pub fn groups_that_are_far_ahead_name_the_command_that_mends_them(lab: &mut Lab)
     ok(slave, &format!("stop {short} --now"));
     until(LONG, "it is alone", || lab.instance(master, short).is_ok_and(|it| it.access.copies == Some(1)));
     brokers_get_ahead(lab, [2, 1]);
-    until(LONG, "its agent is back", || lab.instance(slave.name, short).is_ok());
-    let held = slave.exec(&["rocketmq-agent", "start", short]);
-    assert!(lab.until_reason(slave.name, short, "waits-for-election").contains("more elections"), "{held:?}");
+    slave_waits_for_its_master(lab, slave.name, short);
     follows_advice(short, format!("restart {short}"), "--now");
     let is_counted = || counts(lab).is_some_and(|all| listed(lab, &members(lab)[1]).contains(&Some(all[1])));
     until(Duration::from_secs(90), "one restart replaces its epochs", is_counted);
