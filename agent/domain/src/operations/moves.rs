@@ -179,9 +179,12 @@ fn elect(next @ (group, to): &Move, facts: &Facts<'_>, memory: &mut Memory) -> R
 }
 
 /// Returns whether the last promotion of a group has not ended. `master` is the report of the promoted member.
+///
+/// A master on a new disk lacks the mark of its timeline, as an heir does. But it needs another promotion.
 pub fn promotion_runs(placement: &Placement, group: &BrokerName, master: &InstanceReport) -> bool {
     let is_new = |number| master.timeline.is_some_and(|own| own < number) || master.fences.contains(&Fence::Promoted);
     placement.timelines.get(group).is_some_and(|timeline| master.role != Role::Master || is_new(timeline.number))
+        && !master.reasons.iter().any(|it| admission::finding::MASTER_EMPTY.is(it))
 }
 
 fn takes_sends((group, host): &Move, facts: &Facts<'_>) -> Result<(), Cause> {

@@ -37,6 +37,19 @@ fn a_switchover_has_five_steps_and_each_gets_its_line() {
     assert_eq!(milestones(scene.document.intents().next().unwrap(), &scene.document, &scene.report()).len(), 4);
 }
 
+/// On a new disk it lacks the mark of its timeline, as if it had not joined that one yet.
+#[test]
+fn no_promotion_runs_for_a_master_whose_store_is_empty() {
+    let mut scene = switchover();
+    let promote = Operation::Promote { group: group(), to: Some(vm(1)), is_lost: false };
+    scene.commit(Amendment { edit: Edit::Operation(promote), intents: Default::default(), message: "".into() });
+    let (placement, heir) = (scene.document.placement().clone(), scene.instance(1, "broker-b"));
+    (heir.role, heir.timeline, heir.answers) = (Role::Master, Some(1), false);
+    assert!(crate::operations::progress::promotion_runs(&placement, &group(), heir));
+    heir.reasons = vec![crate::admission::finding::MASTER_EMPTY.with_known(&[])];
+    assert!(!crate::operations::progress::promotion_runs(&placement, &group(), heir));
+}
+
 #[test]
 fn operations_that_move_no_master_number_their_steps_too() {
     let last = |scene: &Scene| {
