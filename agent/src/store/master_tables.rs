@@ -201,21 +201,24 @@ fn holds(path: &Path, content: &[u8]) -> bool {
         })
 }
 
-/// Adds the last known entries of the master to a promoted slave's own files. Call this before the slave starts.
-/// Existing ones stay, unless a topic has fewer queues. Offsets beyond the end of their queue are reduced, because consumers would
-/// skip the messages stored there next.
+/// Adds the last known entries of the master to the own files of a new or promoted slave. Call this before it starts.
+/// Existing ones stay, unless a topic has fewer queues.
+///
+/// After a promotion, offsets beyond the end of their queue are reduced, because consumers would skip the messages stored
+/// there next. A new slave keeps them: its queues are still empty, and consumers that ask it would read all messages again.
 ///
 /// # Errors
 /// A file cannot be read or written. That file is then unchanged.
 pub fn take_over(launch: &Launch, account: Option<Account>) -> Result<(), FileError> {
     let Some(store) = &launch.store else { return Ok(()) };
+    let queues = (launch.role == Role::Master).then(|| store.root.join("consumequeue"));
     for table in &TABLES {
         let kept = files::read(&launch.directory.join("master-tables").join(table.file))?;
         let of_master: Option<Value> = kept.as_ref().and_then(|kept| serde_json::from_slice(kept).ok());
         let first = kept.filter(|_| launch.role == Role::Master && table.file == TABLES[0].file && of_master.is_some());
         let path = store.root.join("config").join(table.file);
         let merged = unprivileged::run(account, || {
-            merge(table, &path, of_master, &store.root.join("consumequeue"))?;
+            merge(table, &path, of_master, queues.as_deref())?;
             first.map_or(Ok(()), |text| first_topics::set(&store.root, &text))
         });
         merged.unwrap_or_else(|source| Err(files::failed(files::Doing::Read, &path)(source)))?;
@@ -233,7 +236,8 @@ pub fn forget(launch: &Launch) -> io::Result<()> {
     TABLES.iter().try_for_each(|table| untrusted::if_there(std::fs::remove_file(folder.join(table.file))).map(drop))
 }
 
-fn merge(table: &Table, path: &Path, of_master: Option<Value>, queues: &Path) -> Result<(), FileError> {
+/// `queues` is the folder of the queues whose ends limit the offsets.
+fn merge(table: &Table, path: &Path, of_master: Option<Value>, queues: Option<&Path>) -> Result<(), FileError> {
     let failed = files::failed(files::Doing::Read, path);
     let text = untrusted::if_there(untrusted::read(path, LONGEST)).map_err(&failed)?;
     let own: Option<Value> = text.as_deref().and_then(|text| remoting::from_json(text).ok());
@@ -242,7 +246,8 @@ fn merge(table: &Table, path: &Path, of_master: Option<Value>, queues: &Path) ->
     match (table.file, merged[table.key].as_object_mut(), other[table.key].as_object()) {
         (OFFSETS, ..) => {
             let read = |value: &Value| serde_json::from_value::<Offsets>(value[table.key].clone()).unwrap_or_default();
-            let offsets = promoted(&read(&merged), &read(&other), |topic, queue| offsets::end_of(queues, topic, queue));
+            let offsets =
+                promoted(&read(&merged), &read(&other), |topic, queue| offsets::end_of(queues?, topic, queue));
             merged[table.key] = serde_json::to_value(offsets).map_err(|error| failed(error.into()))?;
         }
         ("delayOffset.json", ..) => {}
@@ -341,7 +346,7 @@ mod tests {
             fs::write(&path, own).unwrap();
         }
         let table = TABLES.iter().find(|table| table.file == file).unwrap();
-        merge(table, &path, Some(serde_json::from_str(of_master).unwrap()), dir.path()).unwrap();
+        merge(table, &path, Some(serde_json::from_str(of_master).unwrap()), Some(dir.path())).unwrap();
         fs::read_to_string(path).unwrap()
     }
 
