@@ -114,7 +114,9 @@ pub fn of_members() -> Vec<Suite<Lab>> {
             stores::logs_that_cannot_be_compared_for_minutes_are_a_warning,
             stores::diverged_survives_restarts_of_both_agents_and_a_longer_log,
             operations::a_resync_outlives_its_command_and_the_loss_of_the_masters_host,
+            operations::a_resynced_slave_starts_with_the_consumer_offsets_of_its_master,
             operations::explain_leads_a_host_without_store_and_vote_back,
+            operations::explain_leads_back_from_an_emptied_master_that_was_once_promoted,
         ),
         suite!(
             "rocksdb",

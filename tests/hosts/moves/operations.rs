@@ -9,7 +9,7 @@ use crate::{
     replaced::bring_up_vm3,
     silence::all_is_well,
     vm::{self, Vm},
-    workload::Workload,
+    workload::{TOPIC, Workload},
 };
 use rocketmq_agent_domain::{health::fence::Fence, rocketmq::online::PERMISSION, vocabulary::Role};
 
@@ -353,6 +353,25 @@ pub fn explain_leads_a_host_without_store_and_vote_back(lab: &mut Lab) {
     assert!(lab.report("vm2").unwrap().config.votes);
 }
 
+/// The mark of the last promotion is lost with the broker's folder. That promotion must not look as if it still ran.
+pub fn explain_leads_back_from_an_emptied_master_that_was_once_promoted(lab: &mut Lab) {
+    let mut clients = Workload::start(lab, "emptied-heir");
+    if lab.master_of(GROUP) != "vm1" {
+        ok(&lab.vms[0], "group switchover broker-b --yes");
+    }
+    until_it_has_the_topic(lab, "vm2", GROUP);
+    clients.tell("pause");
+    let vm1 = lab.vm("vm1");
+    vm1.ok(&["systemctl", "stop", "rocketmq-agent", "rocketmq-broker-b"]);
+    vm1.ok(&["sh", "-c", "rm -r /var/lib/rocketmq/broker-b"]);
+    vm1.reboot();
+    lab.until_reason("vm1", GROUP, "master-empty");
+    until(std::time::Duration::from_secs(30), "no promotion is listed", || !runs(lab, "promote-broker-b"));
+    follow_the_advice(&lab.vms[0], "group promote broker-b");
+    all_is_well(lab, clients);
+    assert_eq!(lab.master_of(GROUP), "vm2");
+}
+
 pub fn a_promoted_slave_stops_waiting_for_an_old_master_whose_host_is_replaced(lab: &mut Lab) {
     let mut clients = Workload::start(lab, "heir");
     until_it_has_the_topic(lab, "vm1", GROUP);
@@ -420,6 +439,27 @@ pub fn a_resync_outlives_its_command_and_the_loss_of_the_masters_host(lab: &mut 
     until_done(lab, NAME);
     assert!(lab.instance("vm1", GROUP).unwrap().resynced_at.is_some());
     all_is_well(lab, clients);
+}
+
+/// A consumer that starts while the master is away asks the slave where to begin.
+pub fn a_resynced_slave_starts_with_the_consumer_offsets_of_its_master(lab: &mut Lab) {
+    let (clients, pid) = (Workload::start(lab, "offsets"), lab.pid("vm1", GROUP));
+    let consumed = |folder: &str| {
+        let file = lab.host("vm1").exec(&["cat", &format!("/var/lib/rocketmq/{GROUP}/{folder}/consumerOffset.json")]);
+        let all = rocketmq_agent::rocketmq::remoting::offsets_of(&file.stdout).unwrap_or_default();
+        all.iter()
+            .filter(|(entry, _)| entry.starts_with(&format!("{TOPIC}@")))
+            .flat_map(|(_, it)| it.values())
+            .sum::<i64>()
+    };
+    until(LONG, "the slave's host has a copy of them", || consumed("master-tables") > 0);
+    let known = consumed("master-tables");
+    let starts = || lab.instance("vm1", GROUP).is_ok_and(|it| it.pid.is_some_and(|it| it != pid));
+    interrupt(lab, "vm1", "resync broker-b --wait", starts);
+    let at_start = consumed("store/config");
+    until_done(lab, "resync-vm1-broker-b");
+    all_is_well(lab, clients);
+    assert!(at_start >= known, "{at_start} of {known}");
 }
 
 pub fn one_command_chooses_a_side_after_promotions_on_both_sides(lab: &mut Lab) {
