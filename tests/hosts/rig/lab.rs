@@ -326,7 +326,7 @@ impl Cluster for Lab {
         for vm in self.vms.iter().filter(|vm| vm.is_on()) {
             println!("--- {}: units, and the agent's last lines", vm.name);
             println!("{}", vm::text(&vm.exec(&["systemctl", "--no-pager", "list-units", "rocketmq*", "--all"])));
-            println!("{}", vm.journal("rocketmq-agent", 30));
+            println!("{}{}", vm.journal("rocketmq-agent", 30), vm.journal("rocketmq-admission@*", 15));
             println!("{}", vm::text(&vm.exec(&["rocketmq-agent", "status"])));
         }
     }
