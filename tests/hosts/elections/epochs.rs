@@ -77,8 +77,8 @@ pub fn members_that_ignore_the_controllers_serve_again_without_a_person(lab: &mu
 
 /// Starts a slave that must not copy its master's epochs. `start` waits with it, and says why.
 pub fn slave_waits_for_its_master(lab: &Lab, host: &str, group: &str) {
-    let start = || crate::vm::text(&lab.host(host).exec(&["timeout", "20", "rocketmq-agent", "start", group]));
-    until(LONG, "the slave is held", || start().contains("has seen more elections"));
+    let said = crate::vm::text(&lab.host(host).exec(&["timeout", "30", "rocketmq-agent", "start", group]));
+    assert!(said.contains("has seen more elections"), "{said}");
     assert_eq!(lab.instance(host, group).unwrap().pid, None);
 }
 

@@ -62,7 +62,7 @@ fn follow_the_advice(vm: &Vm, start: &str) -> String {
             advice.split('`').filter_map(|it| it.strip_prefix("rocketmq-agent ")).find(|it| it.starts_with(start));
         named.map(str::to_owned).ok_or(advice.clone())
     });
-    ok(vm, &format!("{command} --yes"))
+    vm.ok(&["sh", "-c", &format!("timeout {} rocketmq-agent {command} --yes", LONG.as_secs())])
 }
 
 fn no_send_has_failed(lab: &Lab, mut clients: Workload) {

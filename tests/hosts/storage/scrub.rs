@@ -205,9 +205,8 @@ pub fn a_slave_sends_the_operator_to_the_damaged_member_that_it_waits_for(lab: &
     flip(path, at - start + BODY);
     lab.host(master).ok(&["systemctl", "kill", "--signal=KILL", &format!("rocketmq-{group}")]);
     lab.until_reason(master, group, "log-damaged");
-    // Until its next boot, a member that has stopped cleanly starts without being compared.
-    lab.vm(slave).vanish();
-    lab.vm(slave).boot();
+    // The command waits with the slave.
+    lab.host(slave).exec(&["timeout", "10", "rocketmq-agent", "start", group]);
     let look = format!("run `rocketmq-agent explain {group}` on {master}");
     until(LONG, "the slave names the master's host", || {
         lab.instance(slave, group).is_ok_and(|it| it.reasons.iter().any(|cause| cause.fix.contains(&look)))
