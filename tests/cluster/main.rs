@@ -27,6 +27,7 @@ mod online;
 mod outside;
 mod pairs;
 mod proxies;
+mod remnants;
 mod repository;
 mod resend;
 mod rights;
@@ -196,6 +197,8 @@ fn resending() -> Vec<Claim<Lab>> {
         claims::it_starts_and_registers,
         resend::set_aside_messages_are_delivered_again_although_the_sender_is_killed,
         resend::the_agent_sends_a_marked_file_by_itself,
+        remnants::a_queue_whose_first_message_was_lost_delivers_the_next_ones,
+        remnants::the_entries_of_lost_messages_do_not_return_at_a_later_start,
         claims::ending_the_agents_leaves_no_jvm_and_no_abort_file,
     ]
 }

@@ -3,7 +3,9 @@
 use super::{
     checkpoint,
     commit_log::{Bounds, Files, LogError},
-    dledger_queues, elected, first_topics, timers,
+    dledger_queues, elected, first_topics,
+    queues::remnants,
+    timers,
 };
 use crate::host::{accounts::Account, clock, presence, unprivileged, untrusted};
 use rocketmq_agent_domain::scrub::{Kind, lost};
@@ -79,16 +81,27 @@ fn prepare_files(store: &Path, commit_log: &Path) -> Result<usize, LogError> {
         return Ok(0);
     }
     checkpoint::advance(store).map_err(|source| LogError::Write { path: store.join("checkpoint"), source })?;
-    if has("dledger-") {
+    // DLedger keeps the messages in a log of its own.
+    let messages = if has("dledger-") { None } else { Some(Files::open(commit_log)?) };
+    if messages.is_none() {
         repair_queues(store, commit_log);
     }
+    trim_queues(store, messages.as_ref());
     // With `timerWheelSnapshotFlush` the broker recovers from a snapshot.
     if has("timerwheel.") {
         return Ok(0);
     }
-    // DLedger keeps the messages in a log of its own.
-    let messages = if has("dledger-") { None } else { Some(Files::open(commit_log)?) };
     timers::repair(store, messages.as_ref())
+}
+
+/// Only logs a failure, as the next function does. No entry counts as lost unless a log says where it ends.
+fn trim_queues(store: &Path, log: Option<&Files>) {
+    let (name, end) = (store.display(), log.filter(|it| it.min().is_some()).map_or(Ok(u64::MAX), Files::end));
+    match end.and_then(|end| remnants::trim(store, end)) {
+        Ok(0) => {}
+        Ok(count) => tracing::info!("{name}: ended {count} consume queues at their last message"),
+        Err(error) => tracing::warn!("cannot trim the consume queues of {name}: {:#}", anyhow::Error::from(error)),
+    }
 }
 
 /// Only logs a failure, because the timer wheel can still be repaired.

@@ -324,19 +324,27 @@ impl Files {
     /// A file cannot be written or removed.
     pub fn truncate(&mut self, offset: u64) -> Result<(), LogError> {
         while let Some((start, length)) = self.files.last().copied() {
-            let path = self.path(start);
-            let failed = LogError::write(&path);
             if start >= offset && self.files.len() > 1 {
-                fs::remove_file(&path).map_err(failed)?;
-                self.files.pop();
+                self.remove_last()?;
                 continue;
             }
+            let path = self.path(start);
+            let failed = LogError::write(&path);
             let file = self.open_file(start, OFlags::WRONLY).map_err(&failed)?;
             // Shortening the file and extending it again fills the rest with zeros.
             file.set_len(offset.saturating_sub(start)).and_then(|()| file.set_len(length)).map_err(failed)?;
             return self.sync(start..start + length);
         }
         Ok(())
+    }
+
+    /// Removes the last file.
+    ///
+    /// # Errors
+    /// It cannot be removed.
+    pub fn remove_last(&mut self) -> Result<(), LogError> {
+        let Some(path) = self.files.pop().map(|(start, _)| self.path(start)) else { return Ok(()) };
+        fs::remove_file(&path).map_err(LogError::write(&path))
     }
 
     /// Creates the first file of an empty log.
@@ -369,11 +377,7 @@ impl Files {
                 at += READ;
             }
         }
-        for (start, _) in std::mem::take(&mut self.files) {
-            let path = self.path(start);
-            fs::remove_file(&path).map_err(LogError::write(&path))?;
-        }
-        Ok(true)
+        (0..self.files.len()).try_for_each(|_| self.remove_last()).map(|()| true)
     }
 
     /// Waits until the data of a range and the names of the files are on disk.

@@ -2,6 +2,7 @@
 //! everything here as the store's account.
 
 pub mod census;
+pub mod remnants;
 mod replacement;
 mod tail;
 #[cfg(test)]

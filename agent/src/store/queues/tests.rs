@@ -6,7 +6,7 @@ use rocketmq_agent_domain::{
     admission::queues::{Difference, Kind, differences},
     vocabulary::Timestamp,
 };
-use std::fs;
+use std::{collections::BTreeSet, fs};
 use tempfile::{TempDir, tempdir};
 
 const ALL: Range<u64> = 0..100_000;
@@ -101,6 +101,41 @@ fn a_tail_is_left_to_the_recovery_unless_each_message_gets_its_only_entry() {
     }
 }
 
+/// Returns the files of a store's queue after a trim.
+fn trimmed(store: &TempDir, log_end: u64) -> Vec<(String, Vec<u8>)> {
+    remnants::trim(store.path(), log_end).unwrap();
+    files_of(store)
+}
+
+fn files_of(store: &TempDir) -> Vec<(String, Vec<u8>)> {
+    let folder = folder(store.path(), "T", 0).unwrap();
+    let all = BTreeSet::from_iter(names(&folder).unwrap());
+    all.into_iter().map(|name| (name.clone(), fs::read(folder.join(name)).unwrap())).collect()
+}
+
+fn overwrite(store: &TempDir, offset: u64, bytes: &[u8]) {
+    write(&mut Queue::open(store.path(), "T", 0).unwrap().files, offset * UNIT, bytes, 7 * UNIT).unwrap();
+}
+
+#[test]
+fn a_last_file_without_a_message_is_removed() {
+    let numbers = Vec::from_iter(0..9);
+    for (first, kept) in [(0, 0), (3, 0), (0, 7)] {
+        let own = store(first, &numbers[..kept + 2]);
+        overwrite(&own, first + kept as u64, &[0; 2 * ENTRY]);
+        assert_eq!(trimmed(&own, u64::MAX), files_of(&store(first, &numbers[..kept])));
+    }
+}
+
+#[test]
+fn messages_behind_a_blank_or_damaged_entry_stay() {
+    for (offset, bytes) in [(0, vec![0; ENTRY]), (7, vec![0; ENTRY]), (3, entries(&[5000]))] {
+        let own = store(0, &Vec::from_iter(0..10));
+        overwrite(&own, offset, &bytes);
+        assert_eq!(files_of(&own), trimmed(&own, 1000));
+    }
+}
+
 #[test]
 fn a_topic_cannot_name_a_folder_outside_the_queues() {
     assert!(
@@ -110,6 +145,12 @@ fn a_topic_cannot_name_a_folder_outside_the_queues() {
 
 proptest! {
     #![proptest_config(ProptestConfig::with_cases(24))]
+
+    #[test]
+    fn a_trimmed_queue_looks_as_if_the_lost_messages_had_never_come(first in 0_u64..10, count in 1_u64..30, kept in 0_u64..30) {
+        let (all, within) = (Vec::from_iter(0..count), Vec::from_iter(0..kept.min(count)));
+        prop_assert_eq!(trimmed(&store(first, &all), kept * 100), files_of(&store(first, &within)));
+    }
 
     #[test]
     fn a_span_has_the_messages_of_its_window(first in 0_u64..30, count in 1_u64..250, from in 0_u64..500, length in 0_u64..500) {
