@@ -199,6 +199,7 @@ fn resending() -> Vec<Claim<Lab>> {
         resend::the_agent_sends_a_marked_file_by_itself,
         remnants::a_queue_whose_first_message_was_lost_delivers_the_next_ones,
         remnants::the_entries_of_lost_messages_do_not_return_at_a_later_start,
+        remnants::a_consumer_of_a_tag_gets_the_message_whose_entry_was_half_written,
         claims::ending_the_agents_leaves_no_jvm_and_no_abort_file,
     ]
 }

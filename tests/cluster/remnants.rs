@@ -1,16 +1,20 @@
 //! Tests queues that reached the disk before the log did, as a power loss can leave them.
 
 use crate::lab::{Lab, kill_9};
+use rocketmq_agent::rocketmq::remoting::TopicConfig;
 use std::{fs::OpenOptions, os::unix::fs::FileExt};
 
 const GROUP: &str = "broker-a";
 
-fn create(lab: &Lab, topic: &str) {
-    assert!(lab.java(&["create-topic", "--cluster", "DefaultCluster", "--topic", topic, "--queues", "1"]).0);
+/// 4.x ignores the kind of queue.
+fn create(lab: &Lab, topic: &str, kind: &str) {
+    let attributes = [("queue.type".to_owned(), kind.to_owned())].into();
+    let config = TopicConfig { attributes, ..TopicConfig::new(topic, 1) };
+    lab.wait(lab.broker("vm1", GROUP).create_topic(&config)).unwrap();
 }
 
 fn send(lab: &Lab, topic: &str, prefix: &str, count: usize) -> Vec<String> {
-    lab.send_with(topic, prefix, count, "colour=red")
+    lab.send_with(topic, prefix, count, "TAGS=paid")
 }
 
 fn end_of_log(lab: &Lab) -> u64 {
@@ -38,14 +42,12 @@ fn restart(lab: &mut Lab) {
 }
 
 fn has_only(lab: &Lab, topic: &str, bodies: &[String]) {
-    let end = lab.wait(lab.broker("vm1", GROUP).max_offset(topic, 0)).unwrap();
-    println!("  the queue ends at {end}");
-    lab.receive_all(topic, &format!("{topic}Reader"), bodies);
-    assert_eq!(end, bodies.len() as i64);
+    assert_eq!(lab.wait(lab.broker("vm1", GROUP).max_offset(topic, 0)).unwrap(), bodies.len() as i64, "{topic}");
+    lab.receive(topic, &format!("{topic}Reader"), bodies, &["--tags", "paid"]);
 }
 
 pub fn a_queue_whose_first_message_was_lost_delivers_the_next_ones(lab: &mut Lab) {
-    create(lab, "New");
+    create(lab, "New", "SimpleCQ");
     let before = end_of_log(lab);
     send(lab, "New", "lost", 1);
     crash(lab, &[("commitlog", before), ("consumequeue/New/0", 0)]);
@@ -55,13 +57,23 @@ pub fn a_queue_whose_first_message_was_lost_delivers_the_next_ones(lab: &mut Lab
 }
 
 pub fn the_entries_of_lost_messages_do_not_return_at_a_later_start(lab: &mut Lab) {
-    ["Quiet", "Busy"].iter().for_each(|topic| create(lab, topic));
-    let mut kept = send(lab, "Quiet", "before", 5);
+    let topics = ["Batches", "Quiet"];
+    [("Batches", "BatchCQ"), ("Quiet", "SimpleCQ"), ("Busy", "SimpleCQ")].iter().for_each(|it| create(lab, it.0, it.1));
+    let kept = topics.map(|topic| send(lab, topic, "before", 5));
     let before = end_of_log(lab);
-    send(lab, "Quiet", "lost", 5);
+    topics.iter().for_each(|topic| drop(send(lab, topic, "lost", 5)));
     crash(lab, &[("commitlog", before)]);
     send(lab, "Busy", "a-message-of-another-length", 20);
     restart(lab);
-    kept.extend(send(lab, "Quiet", "after", 5));
-    has_only(lab, "Quiet", &kept);
+    for (topic, kept) in topics.into_iter().zip(kept) {
+        has_only(lab, topic, &[kept, send(lab, topic, "after", 5)].concat());
+    }
+}
+
+/// The 205th entry of a queue has the hash of its tag in the second page.
+pub fn a_consumer_of_a_tag_gets_the_message_whose_entry_was_half_written(lab: &mut Lab) {
+    create(lab, "Tagged", "SimpleCQ");
+    let kept = send(lab, "Tagged", "kept", 210);
+    crash(lab, &[("consumequeue/Tagged/0", 4096)]);
+    has_only(lab, "Tagged", &kept);
 }

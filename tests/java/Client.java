@@ -13,7 +13,7 @@
 //       One line a message, to stdout or FILE: STATUS BODY MSGID BROKERNAME QUEUEID OFFSET, or FAILED BODY REASON;
 //       with tries=N at its end where the client itself sent it N times.
 //       Last line on stdout: sent=N ok=N other=N failed=N. `other` was stored, but not flushed or replicated as asked.
-//   receive --namesrv A --topic T --group G (--expect N | --bodies FILE) [--timeout SECONDS] [--twice FILE]
+//   receive --namesrv A --topic T --group G (--expect N | --bodies FILE) [--timeout SECONDS] [--twice FILE] [--tags TAGS]
 //       Consumes from the first offset (a group that consumed before goes on where it was) until N distinct bodies, or
 //       all lines of FILE, have arrived. Last lines: received=N distinct=N duplicates=N missing=N and up to 20 missing.
 //       With --twice it goes on until nothing has come for 3 s, and writes a line a body that came more than once:
@@ -220,7 +220,7 @@ public final class Client {
         warmUpTls();
         var consumer = configured(new DefaultMQPushConsumer(required("group"), credential(), new AllocateMessageQueueAveragely()));
         consumer.setConsumeFromWhere(ConsumeFromWhere.CONSUME_FROM_FIRST_OFFSET);
-        consumer.subscribe(required("topic"), "*");
+        consumer.subscribe(required("topic"), options.getOrDefault("tags", "*"));
         consumer.registerMessageListener((MessageListenerConcurrently) (messages, context) -> {
             for (var message : messages) {
                 String body = shown(message.getBody());

@@ -9,7 +9,7 @@ use rocketmq_agent_domain::health::{consumers::unread, delays};
 use std::collections::BTreeMap;
 
 /// The topic of delayed messages, with one queue per level (`ScheduleMessageService`, 4.5-5.5.0).
-pub(super) const DELAYED: &str = "SCHEDULE_TOPIC_XXXX";
+pub const DELAYED: &str = "SCHEDULE_TOPIC_XXXX";
 /// The topic of messages with a time of their own (5.x). POP keeps its unacknowledged deliveries there too.
 pub const TIMER: &str = "rmq_sys_wheel_timer";
 /// The topic of transactional messages, with one queue (`TransactionalMessageBridge`, 4.5-5.5.0).

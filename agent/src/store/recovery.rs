@@ -94,10 +94,10 @@ fn prepare_files(store: &Path, commit_log: &Path) -> Result<usize, LogError> {
     timers::repair(store, messages.as_ref())
 }
 
-/// Only logs a failure, as the next function does. No entry counts as lost unless a log says where it ends.
+/// Only logs a failure, as the next function does.
 fn trim_queues(store: &Path, log: Option<&Files>) {
-    let (name, end) = (store.display(), log.filter(|it| it.min().is_some()).map_or(Ok(u64::MAX), Files::end));
-    match end.and_then(|end| remnants::trim(store, end)) {
+    let name = store.display();
+    match remnants::trim(store, log) {
         Ok(0) => {}
         Ok(count) => tracing::info!("{name}: ended {count} consume queues at their last message"),
         Err(error) => tracing::warn!("cannot trim the consume queues of {name}: {:#}", anyhow::Error::from(error)),

@@ -42,6 +42,8 @@ pub fn note(launch: &Launch) -> Note<(u32, Vec<Cause>)> {
 #[derive(Debug)]
 pub struct Queue {
     files: Files,
+    /// The length of an entry.
+    unit: u64,
     /// The offset of the entries that were read last, and their bytes.
     block: Option<(u64, Vec<u8>)>,
 }
@@ -64,19 +66,19 @@ impl Queue {
     }
 
     fn in_folder(folder: &Path) -> Result<Self, LogError> {
-        Ok(Self { files: Files::open(folder)?, block: None })
+        Ok(Self { files: Files::open(folder)?, unit: UNIT, block: None })
     }
 
     /// Returns the offset at which its oldest file begins.
     fn start(&self) -> u64 {
-        self.files.min().unwrap_or_default() / UNIT
+        self.files.min().unwrap_or_default() / self.unit
     }
 
     /// Returns the offset and the bytes of the first entries in a range that it has a file for, at most `most`.
     pub fn entries(&self, range: Range<u64>, most: u64) -> Result<(u64, Vec<u8>), LogError> {
         let first = range.start.max(self.start());
         let end = range.end.min(first.saturating_add(most));
-        Ok((first, self.files.bytes(first.saturating_mul(UNIT)..end.saturating_mul(UNIT))?))
+        Ok((first, self.files.bytes(first.saturating_mul(self.unit)..end.saturating_mul(self.unit))?))
     }
 
     fn entry(&mut self, offset: u64) -> Result<Entry, LogError> {
@@ -85,7 +87,8 @@ impl Queue {
             Some(block) => block,
             None => self.entries(offset - index..u64::MAX, BLOCK)?,
         };
-        Ok(self.block.insert(block).1.as_chunks().0.get(index as usize).map_or(Entry::Blank, Entry::read))
+        let bytes = self.block.insert(block).1.get((index * self.unit) as usize..);
+        Ok(bytes.and_then(<[u8]>::first_chunk).map_or(Entry::Blank, Entry::read))
     }
 
     /// Returns the first offset from `low` on whose message does not end by `place`. The steps grow from there, so that

@@ -101,10 +101,24 @@ fn a_tail_is_left_to_the_recovery_unless_each_message_gets_its_only_entry() {
     }
 }
 
-/// Returns the files of a store's queue after a trim.
-fn trimmed(store: &TempDir, log_end: u64) -> Vec<(String, Vec<u8>)> {
-    remnants::trim(store.path(), log_end).unwrap();
+/// Returns the files of a store's queue after a trim beside a log of so many messages.
+fn trimmed(store: &TempDir, count: u64) -> Vec<(String, Vec<u8>)> {
+    trim(store, (0..count).flat_map(message).collect());
     files_of(store)
+}
+
+fn trim(store: &TempDir, messages: Vec<u8>) -> usize {
+    let log = tempdir().unwrap();
+    fs::write(log.path().join("0".repeat(20)), [messages, vec![0; 100]].concat()).unwrap();
+    remnants::trim(store.path(), Some(&Files::open(log.path()).unwrap())).unwrap()
+}
+
+/// Returns a store whose queue has one file with these bytes, and the path of that file.
+fn with_file(kind: &str, bytes: &[u8]) -> (TempDir, PathBuf) {
+    let store = tempdir().unwrap();
+    let folder = store.path().join(kind).join("T/0");
+    fs::create_dir_all(&folder).and_then(|()| fs::write(folder.join("0".repeat(20)), bytes)).unwrap();
+    (store, folder.join("0".repeat(20)))
 }
 
 fn files_of(store: &TempDir) -> Vec<(String, Vec<u8>)> {
@@ -123,7 +137,30 @@ fn a_last_file_without_a_message_is_removed() {
     for (first, kept) in [(0, 0), (3, 0), (0, 7)] {
         let own = store(first, &numbers[..kept + 2]);
         overwrite(&own, first + kept as u64, &[0; 2 * ENTRY]);
-        assert_eq!(trimmed(&own, u64::MAX), files_of(&store(first, &numbers[..kept])));
+        assert_eq!(trimmed(&own, 9), files_of(&store(first, &numbers[..kept])));
+    }
+}
+
+#[test]
+fn a_batch_queue_is_trimmed_too() {
+    let long = |number| [entries(&[number]), vec![1; 26]].concat();
+    let (store, file) = with_file("batchconsumequeue", &(0..5).flat_map(long).collect::<Vec<u8>>());
+    trim(&store, (0..2).flat_map(message).collect());
+    assert_eq!(fs::read(file).unwrap(), [long(0), long(1), vec![0; 3 * 46]].concat());
+}
+
+#[test]
+fn an_entry_across_two_pages_goes_only_if_it_lacks_the_tag_of_its_message() {
+    let with_tag = |number| {
+        let mut bytes = [&message(number)[..98], b"\0\x07TAGS\x01a\x02"].concat();
+        bytes[3] = 107;
+        bytes
+    };
+    for (count, is_tagged, changed) in [(205, true, 1), (205, false, 0), (204, true, 0)] {
+        let (store, _) = with_file(FOLDER, &entries(&Vec::from_iter(0..count)));
+        let last = if is_tagged { with_tag(count - 1) } else { message(count - 1) };
+        assert_eq!(trim(&store, (0..count - 1).flat_map(message).chain(last).collect()), changed);
+        assert_eq!(surveyed(&store, &ALL)["T"][&0].offsets, 0..count - changed as u64);
     }
 }
 
@@ -132,7 +169,7 @@ fn messages_behind_a_blank_or_damaged_entry_stay() {
     for (offset, bytes) in [(0, vec![0; ENTRY]), (7, vec![0; ENTRY]), (3, entries(&[5000]))] {
         let own = store(0, &Vec::from_iter(0..10));
         overwrite(&own, offset, &bytes);
-        assert_eq!(files_of(&own), trimmed(&own, 1000));
+        assert_eq!(files_of(&own), trimmed(&own, 10));
     }
 }
 
@@ -149,7 +186,7 @@ proptest! {
     #[test]
     fn a_trimmed_queue_looks_as_if_the_lost_messages_had_never_come(first in 0_u64..10, count in 1_u64..30, kept in 0_u64..30) {
         let (all, within) = (Vec::from_iter(0..count), Vec::from_iter(0..kept.min(count)));
-        prop_assert_eq!(trimmed(&store(first, &all), kept * 100), files_of(&store(first, &within)));
+        prop_assert_eq!(trimmed(&store(first, &all), kept), files_of(&store(first, &within)));
     }
 
     #[test]

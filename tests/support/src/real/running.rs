@@ -271,7 +271,8 @@ impl RunningCluster {
         assert!(unexplained.is_empty(), "body, places, times, without so many tries: {unexplained:?}");
     }
 
-    fn receive(&self, topic: &str, group: &str, bodies: &[String], more: &[&str]) {
+    /// Does what [`Self::receive_all`] does, with more options for the client.
+    pub fn receive(&self, topic: &str, group: &str, bodies: &[String], more: &[&str]) {
         let file = self.dir.join(format!("{group}.bodies"));
         fs::write(&file, bodies.join("\n") + "\n").unwrap();
         let file = file.display().to_string();
