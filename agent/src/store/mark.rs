@@ -60,7 +60,7 @@ pub fn join(
     requeued(launch).remove()
 }
 
-/// Returns the note that an heir has taken queues from its former master. Consumers may have read its own.
+/// Returns the note that an heir has taken shorter queues from its former master. Consumers may have read its own.
 pub fn requeued(launch: &Launch) -> Note<()> {
     Note::new(&launch.directory, "requeued")
 }

@@ -106,6 +106,11 @@ impl Difference {
         self.first_dropped().is_some() && self.master.places.is_some()
     }
 
+    /// Returns whether a consumer of the member's queue can have an offset behind the end of the master's.
+    pub fn may_be_longer(&self) -> bool {
+        self.own.continues || self.own.offsets.end > self.master.offsets.end
+    }
+
     /// Returns whether a stopped member takes its master's queue. `may_lag`: its broker still builds the last entries.
     pub fn needs_repair(&self, may_lag: bool) -> bool {
         self.kind != Kind::InDoubt && !(self.kind == Kind::Behind && may_lag)
@@ -229,6 +234,17 @@ mod tests {
         assert_eq!(kind(&span(0..150, Some((0, 900))), &span(0..150, Some((400, 900)))), Some(Kind::Misnumbered));
         assert_eq!(kind(&span(0..19, Some((0, 900))), &span(0..20, Some((0, 900)))), Some(Kind::Misnumbered), "a gap");
         assert_eq!(kind(&span(0..19, Some((0, 800))), &span(0..20, Some((0, 900)))), Some(Kind::Behind));
+    }
+
+    #[test]
+    fn only_a_longer_queue_can_have_consumers_ahead_of_the_masters() {
+        let master = span(0..37, Some((400, 900)));
+        let is_longer = |own| {
+            let (topic, master) = ("T".to_owned(), master.clone());
+            Difference { topic, queue: 0, kind: Kind::Refilled, own, master }.may_be_longer()
+        };
+        assert_eq!([36, 37, 38].map(|end| is_longer(span(0..end, Some((0, 900))))), [false, false, true]);
+        assert!(is_longer(Span { continues: true, ..master.clone() }));
     }
 
     #[test]

@@ -47,7 +47,8 @@ impl Seeker<'_> {
         let topics: BTreeSet<&str> =
             found.differences.iter().filter(|it| it.own.offsets.end > 0).map(|it| it.topic.as_str()).collect();
         // No consumer reads a topic that stays deleted.
-        if self.launch.role == Role::Master && found.differences.iter().any(|it| !is_dormant(it, &found.tables)) {
+        let may_have_consumers_ahead = |it: &Difference| it.may_be_longer() && !is_dormant(it, &found.tables);
+        if self.launch.role == Role::Master && found.differences.iter().any(may_have_consumers_ahead) {
             mark::requeued(self.launch).write(&())?;
         }
         if !topics.is_empty() {
