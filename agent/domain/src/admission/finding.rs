@@ -73,9 +73,9 @@ findings! {
         => "它的组没有主节点，而 {hosts} 上的成员可能有它缺少的消息",
         "启动 {hosts}。如果它已经丢失：`rocketmq-agent group promote {instance}`";
     PROMOTED: "promoted",
-        "it was promoted to master of its group and accepts sends from {time} on; the agent first rewinds the consumers that are ahead of it",
+        "it was promoted to master of its group and accepts sends from {time} at the earliest; the agent first rewinds the consumers that are ahead of it",
         ""
-        => "它成为了它的组的主节点，从 {time} 起接收发送：领先于它的消费者要先回退", "";
+        => "它成为了它的组的主节点，最早从 {time} 起接收发送：领先于它的消费者要先回退", "";
     TAIL_SET_ASIDE: "tail-set-aside",
         "its commit log was cut at offset {offset} before the start, because the group's master does not have what followed ({size}, messages: {messages})",
         "the cut messages are in {file}; docs/recover/set-aside.md explains how to read them"
