@@ -1,8 +1,8 @@
 //! Removes what a power loss has left in the queues of a store that is about to recover.
 //!
-//! The broker ends each queue where its log ends, but only in memory (`ConsumeQueue.truncateDirtyLogicFiles`, 4.9.4 and
-//! 5.5.0). At a later start the entries behind that end return, and point into other messages. It also takes a blank
-//! file for one with a message. That member then numbers the queue otherwise than its partner, and drops an entry.
+//! The broker ends each queue where its log ends, but only in memory (`ConsumeQueue.truncateDirtyLogicFiles`, 5.5.0).
+//! At a later start the entries behind that end return, and point into other messages. It also takes a blank file for
+//! one with a message. That member then numbers the queue otherwise than its partner, and drops an entry.
 
 use super::{FOLDER, Queue, UNIT, names, write};
 use crate::{
@@ -51,9 +51,12 @@ impl Queue {
         if let Some(log) = log.filter(|_| kept > self.start()) {
             kept -= u64::from(self.has_lost_tag(kept - 1, log)?);
         }
-        let (mut has_changed, size) = (end > kept, self.files.file_size().max(self.unit));
-        write(&mut self.files, kept * self.unit, &vec![0; ((end - kept) * self.unit) as usize], size)?;
-        self.block = None;
+        let mut has_changed = end > kept;
+        if has_changed {
+            let size = self.files.file_size().max(self.unit);
+            write(&mut self.files, kept * self.unit, &vec![0; ((end - kept) * self.unit) as usize], size)?;
+            self.block = None;
+        }
         while let Some(last) = self.files.start_of(u64::MAX)
             && !self.has_message(last, kept)?
         {
