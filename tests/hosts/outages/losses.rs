@@ -1,6 +1,7 @@
 //! Tests power losses that take too long for `make test`. `make more` runs them.
 
 use crate::{
+    bench::pids_of,
     commit_logs::{GROUPS, Log, all_logs_agree},
     lab::Lab,
     one_file::share_a_secret,
@@ -9,11 +10,14 @@ use crate::{
     vm::{DATA, Vm},
     watcher::Watcher,
 };
+use rustix::process::{Pid, Signal, kill_process};
 use std::{
+    collections::{HashMap, HashSet},
     fs::{self, File},
     io::Write,
     os::unix::fs::FileExt,
-    path::Path,
+    path::{Path, PathBuf},
+    thread,
     time::{Duration, Instant},
 };
 
@@ -79,17 +83,27 @@ pub fn a_slave_lost_while_its_master_takes_back_its_tail_loses_no_message(lab: &
     });
 }
 
-/// Kills every admission oneshot on the host during this time. Returns how many were killed.
-fn kill_admissions(vm: &Vm, bound: Duration) -> usize {
-    let (deadline, mut killed) = (Instant::now() + bound, 0);
+/// Kills the admissions of a host that is about to boot, for 15 s from the first. It watches their control groups from
+/// outside, since an admission can end before the host accepts commands. Returns how many were killed.
+fn kill_admissions(control_groups: &[PathBuf]) -> usize {
+    let slices =
+        control_groups.iter().map(|host| host.join(r"payload/system.slice/system-rocketmq\x2dadmission.slice"));
+    let files: Vec<_> = slices
+        .flat_map(|slice| GROUPS.map(|group| slice.join(format!("rocketmq-admission@{group}.service/cgroup.procs"))))
+        .collect();
+    let (mut deadline, mut killed, mut births) = (Instant::now() + LONG, HashSet::new(), HashMap::new());
     while Instant::now() < deadline {
-        let found = vm.exec(&["pgrep", "-f", "rocketmq-agent admit"]);
-        for pid in String::from_utf8_lossy(&found.stdout).split_whitespace() {
-            // It may have ended by itself.
-            killed += usize::from(vm.exec(&["kill", "-s", "KILL", pid]).status.success());
+        for pid in files.iter().flat_map(pids_of).filter_map(|pid| Pid::from_raw(pid as i32)) {
+            // Each one lives longer than the last, so that the kills fall on different steps of the work.
+            let age = births.entry(pid).or_insert_with(Instant::now).elapsed();
+            if age >= Duration::from_millis(15) * killed.len() as u32 && kill_process(pid, Signal::KILL).is_ok() {
+                deadline = deadline.min(Instant::now() + Duration::from_secs(15));
+                killed.insert(pid);
+            }
         }
+        thread::sleep(Duration::from_millis(5));
     }
-    killed
+    killed.len()
 }
 
 pub fn an_admission_that_is_killed_again_and_again_loses_no_message(lab: &mut Lab) {
@@ -98,8 +112,10 @@ pub fn an_admission_that_is_killed_again_and_again_loses_no_message(lab: &mut La
             lose_power(lab, host);
             sender.until_sent(4);
             let began = Instant::now();
+            let control_groups = lab.vm(host).control_groups();
+            let killer = thread::spawn(move || kill_admissions(&control_groups));
             lab.vm(host).boot();
-            let killed = kill_admissions(lab.vm(host), Duration::from_secs(15));
+            let killed = killer.join().unwrap();
             println!("  its admission was killed {killed} times");
             assert!(killed > 0, "no admission was seen on {host}");
             lab.until_ready();
@@ -130,7 +146,7 @@ pub fn both_hosts_that_lose_their_power_at_once_lose_nothing_that_was_flushed(la
     }
     under_load(lab, "flushed", 0, |lab, sender| {
         for _ in 0..3 {
-            std::thread::scope(|scope| {
+            thread::scope(|scope| {
                 for vm in &mut lab.vms {
                     scope.spawn(|| vm.power_off());
                 }
