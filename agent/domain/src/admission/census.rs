@@ -36,11 +36,12 @@ impl Census {
             Some(_) => origins.values().copied().min().unwrap_or(end),
             None => 0,
         };
+        let found = found.iter().filter(|(_, origins)| !origins.is_empty());
         Self {
             process,
             log: end..end,
-            topics: found.iter().map(|(topic, origins)| (topic.clone(), origins.keys().copied().collect())).collect(),
-            floors: found.iter().map(|(topic, origins)| (topic.clone(), floor(topic, origins))).collect(),
+            topics: found.clone().map(|(topic, origins)| (topic.clone(), origins.keys().copied().collect())).collect(),
+            floors: found.map(|(topic, origins)| (topic.clone(), floor(topic, origins))).collect(),
         }
     }
 

@@ -3,7 +3,10 @@
 use super::{FOLDER, Queue, ids, topics};
 use crate::store::{commit_log::LogError, notes::Note};
 use rocketmq_agent_domain::{
-    admission::census::{Census, Origins, Queues},
+    admission::{
+        census::{Census, Origins, Queues},
+        queues::Entry,
+    },
     desired::launch::Launch,
     vocabulary::Timestamp,
 };
@@ -48,10 +51,16 @@ pub fn counts(store: &Path) -> Result<Queues, LogError> {
     all.filter(|it| !matches!(it, Ok((_, ids)) if ids.is_empty())).collect()
 }
 
+/// Leaves out a queue without entries. A power loss can take them all and keep the folder.
 pub fn origins(store: &Path, topic: &str) -> Result<Origins, LogError> {
-    let origin =
-        |queue| Ok((queue, Queue::open(store, topic, queue)?.entry(0)?.message().map_or(0, |place| place.start)));
-    ids(store, topic)?.into_iter().map(origin).collect()
+    let mut origins = Origins::new();
+    for id in ids(store, topic)? {
+        let first = Queue::open(store, topic, id)?.entry(0)?;
+        if first != Entry::Blank {
+            origins.insert(id, first.message().map_or(0, |place| place.start));
+        }
+    }
+    Ok(origins)
 }
 
 /// Returns where the last message ends that has a queue.

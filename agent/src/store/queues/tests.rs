@@ -3,7 +3,10 @@
 use super::*;
 use proptest::prelude::*;
 use rocketmq_agent_domain::{
-    admission::queues::{Difference, Kind, differences},
+    admission::{
+        census::Census,
+        queues::{Difference, Kind, differences},
+    },
     vocabulary::Timestamp,
 };
 use std::{collections::BTreeSet, fs};
@@ -138,6 +141,24 @@ fn a_last_file_without_a_message_is_removed() {
         let own = store(first, &numbers[..kept + 2]);
         overwrite(&own, first + kept as u64, &[0; 2 * ENTRY]);
         assert_eq!(trimmed(&own, 9), files_of(&store(first, &numbers[..kept])));
+    }
+}
+
+#[test]
+fn a_queue_that_a_power_loss_has_emptied_is_not_taken_for_a_deleted_one() {
+    let count = |before: Option<&Census>, store: &TempDir, end| {
+        let found = [("T".to_owned(), census::origins(store.path(), "T").unwrap())];
+        Census::begin(before, Timestamp(end), &found.into(), end)
+    };
+    let (blank, refilled) = (with_file(FOLDER, &[0; 3 * ENTRY]).0, store(0, &[5]));
+    let (without_file, file) = with_file(FOLDER, &[]);
+    fs::remove_file(file).unwrap();
+    for before in [count(None, &store(0, &[1, 2]), 300), Census::default()] {
+        for emptied in [&blank, &without_file] {
+            let mut after = count(Some(&before), emptied, 400);
+            after.renew(census::counts(refilled.path()).unwrap(), 600);
+            assert_eq!(after.deleted("T", &census::origins(refilled.path(), "T").unwrap()), Some(400..500));
+        }
     }
 }
 
