@@ -184,7 +184,8 @@ impl<'l> Run<'l> {
             _ => {
                 let errand = errands::opening(self.lab, &self.recorder, step);
                 self.opening = Some(errand.clone());
-                self.type_on(errand, step.lasts)
+                // A rebuild has replaced the host's disks, even if its partner is off and takes no command.
+                self.type_on(errand, step.lasts) || step.action == Action::Rebuild
             }
         };
         println!("  {} {} {}{}", step.at, step.lasts, step.words(), if took_effect { "" } else { " (no effect)" });
