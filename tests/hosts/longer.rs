@@ -248,6 +248,7 @@ pub fn repairs() -> Vec<Suite<Lab>> {
             lab: || Lab::new("bookworm", "4.9.4", "2m-2s-sync", &["vm1", "vm2"]),
             claims: claims![Lab:
                 bring_up::the_package_and_one_file_bring_up_four_brokers_in_sync,
+                losses::a_rebuilt_queue_survives_the_next_loss_of_power,
                 power::what_was_acknowledged_survives_hosts_that_lose_their_power,
                 bring_up::stopping_the_hosts_leaves_no_abort_file,
             ],

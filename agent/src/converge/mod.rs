@@ -18,7 +18,7 @@ use self::{
     fencing::{acks, broker, fences, lease, registration},
     process::{Jvm, ProcessTask},
     redelivery::{clock, resend, timers},
-    storage::{census, queues, reserve, retention},
+    storage::{census, flush, queues, reserve, retention},
 };
 use crate::{
     cluster::{peers::Peers, sync::AddressBook},
@@ -127,6 +127,7 @@ fn tasks_of(jvm: &Jvm, report: &InstanceReport, fenced: &watch::Sender<fences::R
         jvm.spawn(tasks, table::RETENTION, retention::RetentionWatch::default());
         jvm.spawn(tasks, table::LOG_RESERVE, reserve::LogReserve::default());
         jvm.spawn(tasks, table::QUEUE_RESERVE, reserve::QueueReserve::default());
+        jvm.spawn(tasks, table::QUEUE_FLUSH, flush::QueueFlush);
         jvm.spawn(tasks, table::METADATA, metadata::Provisioning::default());
         jvm.spawn(tasks, table::STANDBY_TABLES, metadata::standby::StandbyTables::default());
         jvm.spawn(tasks, table::HANDOVER_TABLES, metadata::handover::HandoverTables::default());

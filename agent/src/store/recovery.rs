@@ -46,9 +46,16 @@ fn flush_if_unclean(store: &Path, commit_log: &Path) -> Result<(), LogError> {
     if !presence::of(&store.join("abort")).may_be_present() {
         return Ok(());
     }
-    // Each may have a disk of its own. One call for a disk costs less than one for each of thousands of queues.
+    flush(&[commit_log, &store.join("consumequeue"), store])
+}
+
+/// Flushes the disks of those folders that exist. One call for a disk costs less than one for each of thousands of queues.
+///
+/// # Errors
+/// A disk cannot be written.
+pub fn flush(folders: &[&Path]) -> Result<(), LogError> {
     let mut disks = BTreeSet::new();
-    [commit_log, &store.join("consumequeue"), store].into_iter().try_for_each(|path| {
+    folders.iter().try_for_each(|&path| {
         let flushed = untrusted::folder(path).and_then(|folder| match disks.insert(fstat(&folder)?.st_dev) {
             true => Ok(syncfs(folder)?),
             false => Ok(()),

@@ -72,6 +72,8 @@ jobs! {
     LOG_RESERVE: "log-reserve", Safeguard, Pause, 5_000..=60_000;
     /// Allocates disk blocks ahead of the queues.
     QUEUE_RESERVE: "queue-reserve", Safeguard, Pause, 5_000..=60_000;
+    /// Flushes the queues that a broker has rebuilt at its start.
+    QUEUE_FLUSH: "queue-flush", Safeguard, Pause, 5_000..=60_000;
     /// Creates declared topics, groups and users, and those that a new broker lacks.
     METADATA: "metadata", Safeguard, Pause, 1_000..=10_000;
     /// Gives an elected master the tables of the one before it.

@@ -1,6 +1,7 @@
 //! Tests power losses that take too long for `make test`. `make more` runs them.
 
 use crate::{
+    aged::past,
     bench::pids_of,
     commit_logs::{GROUPS, Log, all_logs_agree},
     lab::Lab,
@@ -50,6 +51,24 @@ pub fn a_loss_of_power_while_the_last_one_is_made_good_loses_no_message(lab: &mu
             all_logs_agree(lab);
         }
     });
+}
+
+/// A recovery of 4.9.4 takes the entries that it has rebuilt for flushed, if another queue has reached the end of the log.
+pub fn a_rebuilt_queue_survives_the_next_loss_of_power(lab: &mut Lab) {
+    share_a_secret(lab);
+    past::create(lab, GROUPS[0], "Quiet");
+    let sent = past::send(lab, GROUPS[0], "Quiet", "quiet", 5);
+    past::warm_up(lab, GROUPS[0]);
+    lab.vm("vm1").ok(&["sync", "-f", &format!("/{DATA}")]);
+    lose_power(lab, "vm1");
+    let queue = lab.vm("vm1").path(&format!("{DATA}/{}/store/consumequeue/Quiet/0/{:020}", GROUPS[0], 0));
+    let entries = fs::read(&queue).unwrap()[..20 * sent.len()].to_vec();
+    File::options().write(true).open(&queue).unwrap().write_all_at(&vec![0; entries.len()], 0).unwrap();
+    until_back(lab, &["vm1"]);
+    lose_power(lab, "vm1");
+    assert_eq!(fs::read(&queue).unwrap().get(..entries.len()), Some(&entries[..]));
+    until_back(lab, &["vm1"]);
+    lab.receive_all("Quiet", "QuietReader", &sent);
 }
 
 /// Here the losses follow each other so quickly that usually nothing has been repaired in between.

@@ -2,6 +2,7 @@
 
 pub mod agreement;
 pub(super) mod census;
+pub(super) mod flush;
 pub mod queues;
 pub(super) mod reserve;
 pub(super) mod retention;
