@@ -1,7 +1,7 @@
 //! Tests that the agent does not take a store or a queue that it cannot see for an empty one.
 
 use crate::{
-    aged::past::{GROUP, create, delivers, is_acknowledged, queue, send, until_members_agree},
+    aged::past::{GROUP, create, delete, delivers, is_acknowledged, queue, send, until_members_agree},
     bring_up,
     commit_logs::{Log, logs_agree},
     drains, joining,
@@ -35,7 +35,12 @@ pub fn suites() -> Vec<Suite<Lab>> {
             drains::a_host_whose_agent_is_stopped_is_not_released_while_its_master_serves,
             unseen::a_tail_on_a_disk_that_mounts_late_is_delivered_again,
         ),
-        suite!("lost-queue", readme(), unseen::a_slave_keeps_a_queue_whose_folder_its_master_has_lost),
+        suite!(
+            "lost-queue",
+            readme(),
+            unseen::a_deletion_before_a_restart_of_the_master_costs_no_question,
+            unseen::a_slave_keeps_a_queue_whose_folder_its_master_has_lost,
+        ),
         suite!("refilled-queue", readme(), unseen::a_lost_and_refilled_queue_costs_one_question_and_no_message),
         suite!("mixed-pair", readme().of_release("eee5e6c2"), released::a_mixed_pair_commits_and_survives_a_power_loss),
     ]
@@ -80,6 +85,44 @@ fn delivers_a_late_tail(lab: &mut Lab, detach: fn(&mut Vm), attach: fn(&Vm)) {
     logs_agree(lab, GROUP, ["vm1", "vm2"]);
 }
 
+fn stop(lab: &Lab, host: &str) {
+    ok(lab.host(host), &format!("stop {GROUP} --now"));
+    until(LONG, "the member has stopped", || lab.instance(host, GROUP).is_ok_and(|it| it.pid.is_none()));
+}
+
+fn has_doubt(lab: &Lab) -> bool {
+    let members = ["vm1", "vm2"].into_iter().filter_map(|host| lab.instance(host, GROUP).ok());
+    members.flat_map(|it| [it.reasons, it.warnings]).flatten().any(|it| it.id == "queues-in-doubt")
+}
+
+pub fn a_deletion_before_a_restart_of_the_master_costs_no_question(lab: &mut Lab) {
+    let census = lab.host("vm1").path(&format!("{DATA}/{GROUP}/notes/census.json"));
+    let is_counted = || {
+        let census: serde_json::Value = serde_json::from_slice(&std::fs::read(&census).unwrap()).unwrap();
+        census["topics"].get("Again").is_some()
+    };
+    create(lab, GROUP, "Again");
+    send(lab, GROUP, "Again", "deleted", 20);
+    // RocketMQ would rebuild a queue whose messages are the last ones of the log.
+    send(lab, GROUP, "Warm", "later", 5);
+    until(LONG, "the master's agent has counted the queue", is_counted);
+    until_members_agree(lab, "Again");
+    stop(lab, "vm2");
+    delete(lab, "Again");
+    create(lab, GROUP, "Again");
+    until(LONG, "the master's agent has seen the deletion", || !is_counted());
+    stop(lab, "vm1");
+    ok(lab.host("vm1"), &format!("start {GROUP}"));
+    ok(lab.host("vm2"), &format!("start {GROUP}"));
+    until(2 * LONG, "the slave has dropped the queue", || {
+        assert!(!has_doubt(lab), "the agent asks about a deletion that it has seen");
+        queue(lab, "vm2", "Again").is_ok_and(|it| it.is_empty())
+    });
+    lab.until_ready();
+    delivers(lab, "Again", "AgainReader", &send(lab, GROUP, "Again", "new", 5));
+    until_members_agree(lab, "Again");
+}
+
 /// Lets a stopped master lose a queue, which its slave must keep. Returns its messages.
 fn lose_queue(lab: &Lab) -> Vec<String> {
     create(lab, GROUP, "Unread");
@@ -88,14 +131,12 @@ fn lose_queue(lab: &Lab) -> Vec<String> {
     send(lab, GROUP, "Warm", "later", 5);
     let kept = || lab.wait(slave.max_offset("Unread", 0)).ok();
     until(LONG, "the slave has the queue", || kept() == Some(20));
-    ok(vm1, &format!("stop {GROUP} --now"));
-    until(LONG, "the master has stopped", || lab.instance("vm1", GROUP).is_ok_and(|it| it.pid.is_none()));
+    stop(lab, "vm1");
     vm1.ok(&["rm", "-r", &format!("/{DATA}/{GROUP}/store/consumequeue/Unread")]);
     ok(vm1, &format!("start {GROUP}"));
     until(2 * LONG, "the agent doubts the queue", || {
         assert!(kept().is_none_or(|end| end == 20), "the slave's queue was deleted");
-        let members = ["vm1", "vm2"].into_iter().filter_map(|host| lab.instance(host, GROUP).ok());
-        members.flat_map(|it| [it.reasons, it.warnings]).flatten().any(|it| it.id == "queues-in-doubt")
+        has_doubt(lab)
     });
     unread
 }

@@ -26,6 +26,9 @@ pub struct Census {
     pub topics: Queues,
     /// Topic → from where on all its messages are known to have had a queue, unless that is `log.start`.
     floors: BTreeMap<String, u64>,
+    /// Topic → where the log ended when a process was last seen to drop all its queues. That outlasts the process.
+    #[serde(default)]
+    pub deletions: BTreeMap<String, u64>,
 }
 
 impl Census {
@@ -36,13 +39,24 @@ impl Census {
             Some(_) => origins.values().copied().min().unwrap_or(end),
             None => 0,
         };
+        // A log that was cut has other messages in those places, and a recovery can bring deleted ones back.
+        let mut deletions = before.map(|it| it.deletions.clone()).unwrap_or_default();
+        deletions.retain(|topic, at| *at <= end && found.get(topic).into_iter().flatten().all(|(_, it)| it >= at));
         let found = found.iter().filter(|(_, origins)| !origins.is_empty());
         Self {
             process,
             log: end..end,
             topics: found.clone().map(|(topic, origins)| (topic.clone(), origins.keys().copied().collect())).collect(),
             floors: found.map(|(topic, origins)| (topic.clone(), floor(topic, origins))).collect(),
+            deletions,
         }
+    }
+
+    /// Notes the topics of the last count that a later one lacks. `log` is what the store had just before that count.
+    pub fn note_deletions(&mut self, later: &Queues, log: &Range<u64>) {
+        let gone = self.topics.keys().filter(|topic| !later.contains_key(*topic));
+        self.deletions.extend(gone.map(|topic| (topic.clone(), log.end)));
+        self.deletions.retain(|_, at| *at > log.start);
     }
 
     /// Takes in a later count under the same process.
@@ -135,6 +149,20 @@ mod tests {
         for origins in [&[150][..], &[350, 150]] {
             assert!(!proves(&before, origins) && !proves(&start(Some(&before), origins, 400), origins));
         }
+    }
+
+    #[test]
+    fn a_deletion_is_remembered_while_the_log_has_its_messages_and_no_queue_does() {
+        let mut census = start(None, &[OLD], 200);
+        census.note_deletions(&census.topics.clone(), &(0..250));
+        assert!(census.deletions.is_empty() && start(Some(&census), &[], 300).deletions.is_empty(), "it may be lost");
+        census.note_deletions(&Queues::new(), &(0..300));
+        let mut census = counted(census, 0, 310);
+        let after_start = |origins: &[u64], end| start(Some(&census), origins, end).deletions.get("T").copied();
+        assert_eq!([after_start(&[], 400), after_start(&[300], 400)], [Some(300); 2]);
+        assert_eq!([after_start(&[], 299), after_start(&[350, OLD], 400)], [None; 2]);
+        census.note_deletions(&Queues::new(), &(300..900));
+        assert!(census.deletions.is_empty(), "its messages have expired");
     }
 
     #[test]

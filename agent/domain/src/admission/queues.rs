@@ -170,6 +170,18 @@ pub struct Tables {
     /// Topic → the part of the log in which its messages were deleted ([`super::census`]). An older agent names none.
     #[serde(default)]
     pub deleted: BTreeMap<String, Range<u64>>,
+    /// Topic → where the log ended at its last deletion, also under an earlier process. Later messages may be lost.
+    #[serde(default)]
+    pub deletions: BTreeMap<String, u64>,
+}
+
+impl Tables {
+    /// Returns whether the master's agent has seen the deletion of a member's queue, whose first message is at `first`.
+    fn prove_deletion(&self, it: &Difference, first: u64) -> bool {
+        let last = it.own.places.filter(|_| !it.own.continues).map(|(_, last)| last);
+        self.deleted.get(&it.topic).is_some_and(|part| part.contains(&first))
+            || self.deletions.get(&it.topic).zip(last).is_some_and(|(at, last)| last < *at)
+    }
 }
 
 /// Doubts each deletion without proof. A topic was deleted if the master has neither its entry nor a queue, or if the
@@ -177,8 +189,7 @@ pub struct Tables {
 pub fn doubt(all: &mut [Difference], master: &Tables) {
     for it in &mut *all {
         let is_gone = it.kind == Kind::Deleted && !master.topics.contains(&it.topic);
-        let is_proven = |first: u64| master.deleted.get(&it.topic).is_some_and(|part| part.contains(&first));
-        if !is_gone && it.first_dropped().is_some_and(|first| !is_proven(first)) {
+        if !is_gone && it.first_dropped().is_some_and(|first| !master.prove_deletion(it, first)) {
             it.kind = Kind::InDoubt;
         }
     }
@@ -296,5 +307,18 @@ mod tests {
         assert_eq!([judged(&none, true, 0..90), judged(&none, false, 0..0)], [Kind::Deleted; 2]);
         assert_eq!([judged(&none, true, 0..0), judged(&refilled, true, 85..90)], [Kind::InDoubt, Kind::Refilled]);
         assert_eq!(judged(&refilled, true, 0..90), Kind::Misnumbered);
+    }
+
+    #[test]
+    fn an_earlier_deletion_covers_no_queue_with_a_later_message() {
+        let judged = |continues: bool, at: u64| {
+            let own = Span { continues, ..span(0..9, Some((10, 80))) };
+            let mut all = differences(&[("T".to_owned(), [(0, own)].into())].into(), &Survey::new());
+            let (topics, deletions) = (["T".to_owned()].into(), [("T".to_owned(), at)].into());
+            doubt(&mut all, &Tables { topics, deletions, ..Tables::default() });
+            all[0].kind
+        };
+        assert_eq!(judged(false, 81), Kind::Deleted);
+        assert_eq!([judged(false, 80), judged(true, 81)], [Kind::InDoubt; 2]);
     }
 }

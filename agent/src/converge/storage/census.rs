@@ -15,7 +15,7 @@ use rocketmq_agent_domain::{
     health::fence::Fence,
     vocabulary::{Role, chain},
 };
-use std::{path::Path, time::Duration};
+use std::{ops::Range, path::Path, time::Duration};
 use tracing::warn;
 
 /// The time limit for a walk over all queues.
@@ -63,10 +63,12 @@ async fn count(jvm: &Jvm, instance: &Instance, store: &Path) -> anyhow::Result<(
     let mut deleted_by = None;
     let next = match before {
         Some(mut same) if same.process == process => {
+            let earlier = log(&broker).await?;
             let mut topics = read(jvm, store, census::counts).await?;
             keep_open_queues(&broker, &same, &mut topics).await?;
-            let end = end(&broker).await?;
+            let end = log(&broker).await?.end;
             deleted_by = (!same.missing_in(&topics).is_empty()).then_some(end);
+            same.note_deletions(&topics, &earlier);
             same.renew(topics, end);
             same
         }
@@ -75,7 +77,7 @@ async fn count(jvm: &Jvm, instance: &Instance, store: &Path) -> anyhow::Result<(
                 let topics = census::counts(store)?.into_keys();
                 topics.map(|topic| census::origins(store, &topic).map(|it| (topic, it))).collect()
             });
-            Census::begin(before.as_ref(), process, &found.await?, end(&broker).await?)
+            Census::begin(before.as_ref(), process, &found.await?, log(&broker).await?.end)
         }
     };
     note.write(&next)?;
@@ -107,8 +109,11 @@ async fn keep_open_queues(broker: &Broker, before: &Census, topics: &mut Queues)
     Ok(())
 }
 
-async fn end(broker: &Broker) -> anyhow::Result<u64> {
-    Ok(broker.log_ends().await?.max_offset.context("it reports no end of its log")?.try_into()?)
+/// Returns the part of the log that a broker has. One without a file reports a negative start.
+async fn log(broker: &Broker) -> anyhow::Result<Range<u64>> {
+    let ends = broker.log_ends().await?;
+    let start = ends.min_offset.and_then(|it| it.try_into().ok()).unwrap_or(0);
+    Ok(start..ends.max_offset.context("it reports no end of its log")?.try_into()?)
 }
 
 async fn read<T: Send + 'static>(jvm: &Jvm, store: &Path, work: fn(&Path) -> Result<T, LogError>) -> anyhow::Result<T> {

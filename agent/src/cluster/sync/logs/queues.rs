@@ -111,10 +111,11 @@ fn tables(store: &Path, mut topics: BTreeSet<String>, census: Option<&Census>) -
         let part = is_batch.then_some(0..u64::MAX).or_else(|| census?.deleted(topic, &origins));
         deleted.extend(part.map(|part| (topic.clone(), part)));
     }
+    let deletions = topics.iter().filter_map(|topic| Some((topic.clone(), *census?.deletions.get(topic)?))).collect();
     // A table that cannot be read is no deletion.
     let table = tables::topics(store).ok();
     topics.retain(|topic| table.as_ref().is_none_or(|all| all.contains_key(topic)));
-    Ok(Tables { topics, offsets, deleted })
+    Ok(Tables { topics, offsets, deleted, deletions })
 }
 
 /// The result of a comparison of queues.
