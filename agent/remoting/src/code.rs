@@ -89,6 +89,8 @@ pub enum RequestCode {
     ControllerGetSyncStateData = 1006,
     /// Reads the offsets at which the masters of its group began (broker with controllers).
     GetBrokerEpochCache = 1007,
+    /// Tells the result of an election (broker with controllers).
+    NotifyBrokerRoleChanged = 1008,
     /// Forgets members of a group (leader of the controllers).
     CleanBrokerData = 1011,
     /// Creates a user (broker with ACL 2.0).
@@ -192,6 +194,7 @@ impl RequestCode {
             Self::ControllerGetMetadataInfo => "CONTROLLER_GET_METADATA_INFO",
             Self::ControllerGetSyncStateData => "CONTROLLER_GET_SYNC_STATE_DATA",
             Self::GetBrokerEpochCache => "GET_BROKER_EPOCH_CACHE",
+            Self::NotifyBrokerRoleChanged => "NOTIFY_BROKER_ROLE_CHANGED",
             Self::CleanBrokerData => "CLEAN_BROKER_DATA",
             Self::AuthCreateUser => "AUTH_CREATE_USER",
             Self::AuthUpdateUser => "AUTH_UPDATE_USER",

@@ -39,13 +39,21 @@ pub struct SyncState {
     pub master_epoch: Option<u32>,
 }
 
+impl SyncState {
+    /// Returns the member that was elected last.
+    pub fn master(&self) -> Option<&Replica> {
+        let mut all = self.in_sync_replicas.iter().chain(&self.not_in_sync_replicas);
+        all.find(|it| Some(it.broker_id) == self.master_broker_id)
+    }
+}
+
 impl From<&SyncState> for facts::SyncState {
     fn from(state: &SyncState) -> Self {
         let all = || state.in_sync_replicas.iter().chain(&state.not_in_sync_replicas);
         let address = |it: &Replica| it.broker_address.clone();
         Self {
             in_sync: state.in_sync_replicas.iter().map(address).collect(),
-            master: all().find(|it| Some(it.broker_id) == state.master_broker_id).map(address),
+            master: state.master().map(address),
             alive: all().filter(|it| it.alive).map(address).collect(),
         }
     }
@@ -59,7 +67,29 @@ struct Epochs {
     broker_id: Option<i64>,
 }
 
+#[derive(Default, Deserialize)]
+#[serde(rename_all = "camelCase", default)]
+struct VersionedTable {
+    data_version: TableVersion,
+}
+
+#[derive(Default, Deserialize)]
+#[serde(rename_all = "camelCase", default)]
+struct TableVersion {
+    state_version: u32,
+}
+
 impl Broker {
+    /// Returns the last epoch that a master has obeyed; `None` if it names none. Its table of topics has that as a version
+    /// (code 21, 5.1.1-5.5.0 `ReplicasManager.changeToMaster`).
+    ///
+    /// # Errors
+    /// Those of [`Client::call`], and [`RemotingError::Malformed`] for an unexpected body.
+    pub async fn obeyed_epoch(&self) -> Result<Option<u32>, RemotingError> {
+        let table: VersionedTable = self.endpoint.read(Request::new(RequestCode::GetAllTopicConfig)).await?;
+        Ok(Some(table.data_version.state_version).filter(|it| *it > 0))
+    }
+
     /// Returns the epochs of a member, oldest first, and whether it is the master (code 1007).
     ///
     /// # Errors
@@ -67,6 +97,21 @@ impl Broker {
     pub async fn epochs(&self) -> Result<(Vec<Epoch>, bool), RemotingError> {
         let said: Epochs = self.endpoint.read(Request::new(RequestCode::GetBrokerEpochCache)).await?;
         Ok((said.epoch_list, said.broker_id == Some(0)))
+    }
+
+    /// Tells a member that `master` leads in this epoch (code 1008). The member ignores that if it has heard of this epoch or
+    /// a later one. Its in-sync set stays, because the epoch of that is 0 here (5.5.0 `ReplicasManager.changeBrokerRole`).
+    ///
+    /// # Errors
+    /// See [`Client::call`].
+    pub async fn announce_epoch(&self, epoch: u32, master: &Replica) -> Result<(), RemotingError> {
+        let request = Request::new(RequestCode::NotifyBrokerRoleChanged)
+            .field("masterAddress", &master.broker_address)
+            .field("masterBrokerId", master.broker_id)
+            .field("masterEpoch", epoch)
+            .field("syncStateSetEpoch", 0)
+            .body(format!(r#"{{"syncStateSet":[{}],"syncStateSetEpoch":0}}"#, master.broker_id));
+        self.endpoint.call(request).await.map(drop)
     }
 }
 

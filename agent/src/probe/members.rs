@@ -30,13 +30,22 @@ pub(super) async fn ask(
         Some(Fact::Unknown(why)) => Fact::Unknown(why.clone()),
         None => Fact::Unknown(text!("the controllers have not been asked", "没有询问过 controller")),
     });
-    let epochs = async {
-        let address = expected.client_address.to_string();
-        let of_controllers = state?.known()?.master_epoch?;
-        let group = sync.as_ref()?.known().filter(|it| it.master.as_ref() == Some(&address))?;
-        let (epochs, leads) = own.epochs().await.ok()?;
-        Some(Epochs { own: epochs.last()?.epoch, of_controllers, leads, has_heir: group.has_heir_for(&address) })
+    let (address, of_controllers) =
+        (expected.client_address.to_string(), state.and_then(|it| it.known()?.master_epoch));
+    let listed = async {
+        let group = sync.as_ref()?.known()?;
+        let (all, leads) = own.epochs().await.ok()?;
+        let (own, has_heir) = (all.last()?.epoch, group.has_heir_for(&address));
+        Some((
+            group.master.as_ref() == Some(&address),
+            Epochs { own, of_controllers: of_controllers?, leads, has_heir },
+        ))
     };
-    let (others, epochs) = join(asked, epochs).await;
-    Some(MemberFacts { others: others.into_iter().collect(), sync, epochs })
+    let (others, listed) = join(asked, listed).await;
+    let (epochs, uncounted_epoch) = match listed {
+        Some((true, epochs)) => (Some(epochs), None),
+        Some((false, epochs)) => (None, epochs.are_ahead().then_some(epochs.own)),
+        None => (None, None),
+    };
+    Some(MemberFacts { others: others.into_iter().collect(), sync, epochs, uncounted_epoch })
 }

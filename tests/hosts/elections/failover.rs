@@ -54,6 +54,7 @@ pub fn suites() -> Vec<Suite<Lab>> {
             claims: claims![Lab:
                 failover::init_sets_up_two_hosts_and_a_witness,
                 recounts::a_controller_with_an_older_or_empty_store_catches_up_in_a_quiet_cluster,
+                recounts::a_slave_that_has_copied_a_high_epoch_hides_no_message_after_its_election,
                 recounts::groups_that_are_far_ahead_outlive_a_host,
                 recounts::a_controller_that_has_caught_up_counts_right_when_it_leads,
                 recounts::groups_that_are_far_ahead_name_the_command_that_mends_them,

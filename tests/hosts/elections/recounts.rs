@@ -2,9 +2,11 @@
 
 use super::epochs::{STORE, elect, leader, slave_waits_for_its_master};
 use crate::{
+    aged::past::{GROUP, create, is_acknowledged, send, warm_up},
     commit_logs::{GROUPS, all_logs_agree},
     failover::{all_is_well, until_both_have_two_copies},
     lab::Lab,
+    members::never,
     operations::ok,
     real::{LONG, until},
     workload::Workload,
@@ -155,6 +157,46 @@ pub fn groups_that_are_far_ahead_outlive_a_host(lab: &mut Lab) {
     }
     lab.vm("vm1").boot();
     elections_work(lab, clients);
+}
+
+/// Tells only the master of a high epoch, which its slave then copies with the log. Returns that epoch.
+fn slave_copies_high_epoch(lab: &Lab, group: &str, members: &[Broker; 2]) -> u32 {
+    let state = &lab.wait(leader(lab).unwrap().sync_states(&[group])).unwrap()[group];
+    let high = state.master_epoch.unwrap() + 600;
+    warm_up(lab, group);
+    lab.wait(members[0].announce_epoch(high, state.master().unwrap())).unwrap();
+    warm_up(lab, group);
+    until(LONG, "both members list the epoch", || listed(lab, members) == [Some(high); 2]);
+    high
+}
+
+/// No agent sees the elections. The slave of the second group copies its epoch after its agent has stopped.
+pub fn a_slave_that_has_copied_a_high_epoch_hides_no_message_after_its_election(lab: &mut Lab) {
+    elect(lab, ["vm1", "vm1"]);
+    create(lab, GROUP, "Copied");
+    let (all, mut sent) = (members(lab), send(lab, GROUP, "Copied", "old", 20));
+    let (heir, high) = (&all[0][1], slave_copies_high_epoch(lab, GROUP, &all[0]));
+    until(LONG, "the slave has the topic", || lab.wait(heir.topics()).unwrap().contains_key("Copied"));
+    let has_noticed = || lab.host("vm2").journal("rocketmq-agent", 1000).contains(&format!("uncounted epoch {high}"));
+    until(LONG / 8, "its agent has noticed", has_noticed);
+    systemctl(lab, &["vm2"], "stop", "agent");
+    slave_copies_high_epoch(lab, GROUPS[1], &all[1]);
+    lab.vm("vm1").vanish();
+    until(LONG, "the other slave obeys its election", || lab.wait(all[1][1].epochs()).unwrap().1);
+    let mut bodies = (0..).map(|number| format!("new-{number}"));
+    never(Duration::from_secs(20), "an acknowledged message is not in its queue", || {
+        sent.extend(bodies.next().filter(|body| is_acknowledged(lab, heir, "Copied", body.clone())));
+        lab.wait(heir.max_offset("Copied", 0)).unwrap() + 1 < sent.len() as i64
+    });
+    systemctl(lab, &["vm2"], "start", "agent");
+    until(LONG / 2, "both lead in a counted epoch", || {
+        let last = |[_, heir]: &[Broker; 2]| Some(lab.wait(heir.epochs()).ok()?.0.last()?.epoch);
+        counts(lab).is_some_and(|counts| all.each_ref().map(last) == counts.map(Some))
+    });
+    lab.vm("vm1").boot();
+    until_both_have_two_copies(lab);
+    sent.extend(send(lab, GROUP, "Copied", "late", 5));
+    lab.receive_all("Copied", "CopiedReader", &sent);
 }
 
 /// The slave of the second group is stopped, so no switchover can mend that one.

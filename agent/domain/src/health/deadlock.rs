@@ -7,6 +7,10 @@
 //! again (DLedger 0.3.2 `StateMachineCaller.doCommitted`). If it later leads, the brokers learn epochs that no other
 //! controller has. Only a restart makes a broker forget them.
 //!
+//! A slave may also copy such an epoch with its master's log, and never hear of it. It then obeys its election, but its store
+//! does not: new messages get old queue offsets, and no consumer receives them (5.5.0 `AutoSwitchHAService.changeToMaster`).
+//! So its agent tells it that epoch beforehand. It then ignores the election, and restarts.
+//!
 //! A broker does not list an epoch that follows one without messages, nor any epoch of its in-sync set. So the rules also
 //! judge the effect alone.
 
@@ -99,6 +103,7 @@ mod tests {
             others,
             sync: Some(Fact::Known(state)),
             epochs: Some(Epochs { own: 1, of_controllers: 3, leads, has_heir: false }),
+            uncounted_epoch: None,
         }
     }
 

@@ -85,8 +85,10 @@ pub struct MemberFacts {
     pub others: BTreeMap<SocketAddr, Fact<PartnerFacts>>,
     /// What the controllers' leader says of the group (CONTROLLER_GET_SYNC_STATE_DATA); `None` without controllers.
     pub sync: Option<Fact<SyncState>>,
-    /// Asked only of the elected member.
+    /// Known only of the elected member.
     pub epochs: Option<Epochs>,
+    /// The last epoch that any other member lists, if the controllers have not counted it.
+    pub uncounted_epoch: Option<u32>,
 }
 
 /// The number of a group's last election, as the elected member and the controllers know it.
@@ -102,7 +104,7 @@ pub struct Epochs {
 
 impl Epochs {
     /// Returns whether the member lists an epoch that the controllers have not counted.
-    pub(super) fn are_ahead(self) -> bool {
+    pub fn are_ahead(self) -> bool {
         self.own > self.of_controllers
     }
 

@@ -249,6 +249,7 @@ pub(crate) mod tests {
                 others: others.into(),
                 sync: (mode == "controller").then_some(Fact::Known(sync)),
                 epochs: None,
+                uncounted_epoch: None,
             }),
         }
     }

@@ -211,7 +211,7 @@ impl World {
         let master = election.master.as_ref().and_then(address);
         let sync: Fact<SyncState> =
             fact(self.leader(at).map(|_| SyncState { in_sync, master, ..SyncState::default() }));
-        MemberFacts { others: others.collect(), sync: Some(sync), epochs: None }
+        MemberFacts { others: others.collect(), sync: Some(sync), epochs: None, uncounted_epoch: None }
     }
 
     pub fn group(&self, &Seeker { at, other, name, .. }: &Seeker<'_>) -> Result<Group, Failure> {
