@@ -116,14 +116,14 @@ fn tasks_of(jvm: &Jvm, report: &InstanceReport, fenced: &watch::Sender<fences::R
     }
     if !report.foreign && report.role.is_broker() {
         jvm.spawn(tasks, table::ACKS, acks::AckWatch::new(signals.clone()));
-        jvm.spawn(tasks, table::LEASE, lease::LeaseWatch::new(signals));
+        jvm.spawn(tasks, table::LEASE, lease::LeaseWatch::new(signals.clone()));
         jvm.spawn(tasks, table::REWIND, rewind::Rewinder::default());
         jvm.spawn(tasks, table::NUMBERING, numbering::NumberingCheck);
         jvm.spawn(tasks, table::OFFSETS, offsets::OffsetCopy::default());
         jvm.spawn(tasks, table::TIMERS, timers::TimerRecovery::default());
         jvm.spawn(tasks, table::CLOCK, clock::ClockWatch::default());
         jvm.spawn(tasks, table::CENSUS, census::QueueCensus::default());
-        jvm.spawn(tasks, table::QUEUES, queues::QueueCheck::default());
+        jvm.spawn(tasks, table::QUEUES, queues::QueueCheck::new(signals));
         jvm.spawn(tasks, table::RETENTION, retention::RetentionWatch::default());
         jvm.spawn(tasks, table::LOG_RESERVE, reserve::LogReserve::default());
         jvm.spawn(tasks, table::QUEUE_RESERVE, reserve::QueueReserve::default());

@@ -132,6 +132,7 @@ pub fn of_copies() -> Vec<Suite<Lab>> {
             "old-queue",
             readme("5.5.0"),
             queues::a_consumer_that_read_the_slaves_old_queue_skips_nothing_on_the_master,
+            queues::a_consumer_skips_nothing_between_the_stops_of_a_master_and_its_differing_heir,
             queues::a_deleted_topic_leaves_the_slave_without_a_restart,
         ),
         suite!(

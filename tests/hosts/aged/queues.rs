@@ -10,7 +10,9 @@ use crate::{
     truth::application::Application,
     vm,
 };
+use rocketmq_agent::rocketmq::remoting::Broker;
 use rocketmq_agent_domain::{admission::rewind::Reset, health::turn::Phase};
+use std::fs;
 
 pub(super) fn switch_over(lab: &Lab) {
     let heir = slave_host(lab);
@@ -51,25 +53,62 @@ fn turn(lab: &Lab, host: &str) -> Option<Phase> {
     Some(lab.instance(host, GROUP).ok()?.rollout?.phase)
 }
 
-/// The pause keeps the slave from its repair.
-pub fn a_consumer_that_read_the_slaves_old_queue_skips_nothing_on_the_master(lab: &mut Lab) {
-    ok(&lab.vms[0], "pause --message test");
-    lab.receive_all("Anew", "AnewReader", &make_again(lab, "Anew", 10));
-    let (unread, slave) = (send(lab, GROUP, "Anew", "unread", 140), lab.broker("vm2", GROUP));
-    let offset = || lab.wait(slave.consumer_offsets()).unwrap().get("Anew@AnewReader").map(|it| it[&0]);
-    until(LONG, "the slave has the group's offset", || offset() == Some(10));
-    ok(&lab.vms[0], &format!("stop {GROUP} --now"));
-    let reader = Application::start(lab, "AnewReader:Anew:*:reader");
-    until(LONG, "the group has read the slave's queue", || offset() == Some(150));
-    assert!(!reader.lines("body old-").is_empty());
-    ok(&lab.vms[0], &format!("start {GROUP}"));
+/// Makes a topic again, whose group has read 10 messages. Returns the 140 that follow.
+fn leave_backlog(lab: &Lab, slave: &Broker, topic: &str) -> Vec<String> {
+    let group = format!("{topic}Reader");
+    lab.receive_all(topic, &group, &make_again(lab, topic, 10));
+    let unread = send(lab, GROUP, topic, "unread", 140);
+    until(LONG, "the slave has the group's offset", || offset(lab, slave, topic) == Some(10));
+    unread
+}
+
+fn offset(lab: &Lab, member: &Broker, topic: &str) -> Option<i64> {
+    lab.wait(member.consumer_offsets()).unwrap().get(&format!("{topic}@{topic}Reader")).map(|it| it[&0])
+}
+
+fn until_it_has(reader: &Application, bodies: &[String]) {
     poll(LONG, "the consumer has every message", || {
         let got = reader.lines("body ");
-        let missing = unread.iter().filter(|it| !got.contains(it)).count();
+        let missing = bodies.iter().filter(|it| !got.contains(it)).count();
         if missing == 0 { Ok(()) } else { Err(format!("{missing} are missing")) }
     });
-    ok(&lab.vms[0], "resume");
+}
+
+/// The slave's agent has not seen the difference, because the port for comparisons was closed.
+pub fn a_consumer_that_read_the_slaves_old_queue_skips_nothing_on_the_master(lab: &mut Lab) {
+    let slave = &lab.broker("vm2", GROUP);
+    lab.host("vm1").drops_what_comes_to(Some(9878));
+    let unread = leave_backlog(lab, slave, "Anew");
+    ok(&lab.vms[0], &format!("stop {GROUP} --now"));
+    let reader = Application::start(lab, "AnewReader:Anew:*:reader");
+    until(LONG, "the group has read the slave's queue", || offset(lab, slave, "Anew") == Some(150));
+    assert!(!reader.lines("body old-").is_empty());
+    lab.host("vm1").drops_what_comes_to(None);
+    ok(&lab.vms[0], &format!("start {GROUP}"));
+    until_it_has(&reader, &unread);
     until_members_agree(lab, "Anew");
+    lab.until_ready();
+}
+
+/// The pause keeps the slave from its repair. A switchover has the same steps, with less time between them.
+pub fn a_consumer_skips_nothing_between_the_stops_of_a_master_and_its_differing_heir(lab: &mut Lab) {
+    let slave = &lab.broker("vm2", GROUP);
+    ok(&lab.vms[0], "pause --message test");
+    let unread = leave_backlog(lab, slave, "Between");
+    println!("{}", lab.until_reason("vm2", GROUP, "queues-differ"));
+    lab.host("vm2").ok(&["systemctl", "restart", "rocketmq-agent"]);
+    ok(&lab.vms[0], &format!("stop {GROUP} --now"));
+    let reader = Application::start(lab, "BetweenReader:Between:*:reader");
+    let log = || fs::read_to_string(lab.dir.join("logs/rocketmqlogs/rocketmq_client.log")).unwrap_or_default();
+    until(LONG, "the consumer has asked the slave", || {
+        !reader.lines("body ").is_empty() || log().contains("pulling message is forbidden")
+    });
+    println!("{}", ok(&lab.vms[0], &format!("group promote {GROUP} --yes")));
+    until_it_has(&reader, &unread);
+    assert_eq!(reader.lines("body old-"), [""; 0]);
+    ok(&lab.vms[0], "resume");
+    ok(&lab.vms[0], &format!("start {GROUP}"));
+    until_members_agree(lab, "Between");
     lab.until_ready();
 }
 

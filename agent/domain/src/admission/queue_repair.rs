@@ -66,6 +66,12 @@ pub fn is_dormant(it: &Difference, master: &Tables) -> bool {
     it.kind == Kind::Deleted && !master.topics.contains(&it.topic)
 }
 
+/// Returns whether a queue has messages of a topic's earlier life. Retention never causes that, so one comparison is enough
+/// to keep consumers away.
+pub fn is_outdated(it: &Difference) -> bool {
+    it.kind == Kind::Deleted || it.is_renewal()
+}
+
 /// Returns whether a member drops such a topic now. `ends` are those of its master's queues, asked after the comparison.
 pub fn may_delete(is_slave: bool, ends: &[i64]) -> bool {
     is_slave && ends.iter().all(|end| *end <= 0)
@@ -114,6 +120,14 @@ mod tests {
             [difference("A", 0, Kind::Deleted), difference("A", 1, Kind::InDoubt), difference("B", 0, Kind::Deleted)];
         assert_eq!(Vec::from_iter(deleted_topics(&found)), [&found[2..]]);
         assert!(may_delete(true, &[0, 0]) && !may_delete(true, &[0, 1]) && !may_delete(false, &[0]));
+    }
+
+    #[test]
+    fn a_queue_that_retention_has_shortened_is_not_outdated() {
+        let span = |offsets, first| Span { offsets, places: Some((first, 900)), ..Span::default() };
+        let beside = |master| Difference { own: span(0..20, 0), master, ..difference("T", 0, Kind::Misnumbered) };
+        assert_eq!([span(0..10, 400), span(10..20, 400)].map(|it| is_outdated(&beside(it))), [true, false]);
+        assert_eq!([Kind::Deleted, Kind::InDoubt].map(|it| is_outdated(&difference("T", 0, it))), [true, false]);
     }
 
     #[test]

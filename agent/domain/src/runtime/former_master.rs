@@ -49,11 +49,13 @@ mod tests {
         permission: String,
         hold: Option<Hold>,
         has_pop: bool,
+        has_other_queues: Option<bool>,
     }
 
     impl Member {
         fn master(permission: &str, has_pop: bool) -> Self {
-            let mut member = Self { permission: permission.to_owned(), has_pop, ..Self::default() };
+            let mut member =
+                Self { permission: permission.to_owned(), has_pop, has_other_queues: Some(false), ..Self::default() };
             assert_eq!(member.round(0, Some(1)), permission);
             member
         }
@@ -80,6 +82,7 @@ mod tests {
                 is_unheard: false,
                 acknowledging: None,
                 has_pop: self.has_pop,
+                has_other_queues: self.has_other_queues,
             };
             self.memory.observe(&facts);
             for action in plan(&facts, &self.memory, config) {
@@ -118,6 +121,17 @@ mod tests {
     #[test]
     fn without_pop_consumers_a_former_master_keeps_its_permission() {
         assert_eq!(Member::master("6", false).round(5, Some(2)), "6");
+    }
+
+    #[test]
+    fn a_slave_refuses_consumers_until_its_queues_are_known_to_agree_or_it_is_elected() {
+        let mut member = Member::master("6", false);
+        let rounds = [(None, 2), (Some(true), 2), (None, 2), (Some(false), 2), (Some(true), 2), (Some(true), 1)];
+        let seen = rounds.map(|(has_other_queues, master)| {
+            member.has_other_queues = has_other_queues;
+            member.round(5, Some(master)).to_owned()
+        });
+        assert_eq!(seen, ["6", "3", "3", "6", "3", "6"]);
     }
 
     #[test]

@@ -20,11 +20,11 @@ use crate::{
         durability::Step,
         facts::BrokerFacts,
         fence::{self, Fences},
-        permission::FenceNote,
+        permission::{self, FenceNote},
         report::HostReport,
     },
-    rocketmq::online::{Due, Live, OnlineConfig, OnlineKey, SEND_QUEUE, due},
-    vocabulary::{Fact, HostName},
+    rocketmq::online::{Due, Live, OnlineConfig, OnlineKey, PERMISSION, SEND_QUEUE, due},
+    vocabulary::{Fact, HostName, Role},
 };
 use std::{collections::BTreeMap, time::Duration};
 
@@ -61,6 +61,8 @@ pub struct Facts<'f> {
     pub acknowledging: Option<u32>,
     /// It has served POP consumers. The agent asks only if [`Memory::may_have_old_routes`].
     pub has_pop: bool,
+    /// An offset gives another message than on its master; `None` if that is unknown.
+    pub has_other_queues: Option<bool>,
 }
 
 impl Facts<'_> {
@@ -178,13 +180,24 @@ impl Memory {
 
 /// Returns what is due for a broker that runs with `config`. The fence comes first.
 pub fn plan(facts: &Facts<'_>, memory: &Memory, config: &Config) -> Vec<Action> {
-    let refuses_reads = facts.has_pop && memory.former_master.has_old_routes(facts.now);
+    let refuses_reads = facts.has_pop && memory.former_master.has_old_routes(facts.now) || hides_queues(facts, config);
     let mut actions = memory.gate.plan(facts, config, refuses_reads);
     actions.extend(memory.replication.plan(facts, config));
     actions.extend(keys(facts, memory.keys.as_ref(), config));
     actions.extend(timers::plan(facts, config));
     actions.extend((memory.registration.is_due(facts.now) && facts.is_of_release()).then_some(Action::Register));
     actions
+}
+
+/// Returns whether a slave refuses consumers for its queues. They would take its offsets to the master, and skip messages there.
+fn hides_queues(facts: &Facts<'_>, config: &Config) -> bool {
+    let is_master = if facts.instance.launch.role == Role::Slave { Some(false) } else { facts.is_elected() };
+    match (is_master, facts.has_other_queues) {
+        (Some(true), _) | (_, Some(false)) => false,
+        (Some(false), Some(true)) => true,
+        // An unknown fact leaves the broker as it is.
+        _ => config.get(PERMISSION).is_some_and(|it| permission::with_reads(facts.note, facts.pid, it) != it),
+    }
 }
 
 /// Plans the keys of the cluster file that need no restart.

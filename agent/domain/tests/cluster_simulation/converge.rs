@@ -201,6 +201,7 @@ impl World {
             is_unheard: false,
             acknowledging: acks.acknowledging,
             has_pop: false,
+            has_other_queues: Some(false),
         };
         if let Some(fencing) = gate.memory.observe(&facts) {
             gate.fencing = fencing;

@@ -19,7 +19,7 @@ use crate::{
         backlog,
         remoting::{Broker, OnlineKey},
     },
-    store::{alone, branches, disk_gate},
+    store::{alone, branches, disk_gate, queues},
     tasks::Next,
 };
 use rocketmq_agent_domain::{
@@ -45,6 +45,8 @@ pub(in crate::converge) struct Signals {
     pub acks: Acks,
     /// The port of a starting broker has opened, and it should register now.
     pub must_register: bool,
+    /// The last comparison of a slave's queues has found one that would mislead consumers.
+    pub has_other_queues: bool,
 }
 
 pub(in crate::converge) struct Fencer {
@@ -110,7 +112,7 @@ impl Fencer {
         let (Some(expected), desired, launch) = (&instance.broker, &*goal.desired, &instance.launch) else {
             return Ok(());
         };
-        let Signals { controllers: News { is_unheard, .. }, acks, .. } = *self.signals.borrow();
+        let Signals { controllers: News { is_unheard, .. }, acks, has_other_queues, .. } = *self.signals.borrow();
         let broker = &*with_cut(jvm, instance, broker);
         let expected = &mut expected.clone();
         expected.spare(&jvm.inputs.turns.borrow().shutdowns);
@@ -139,6 +141,7 @@ impl Fencer {
             is_unheard,
             acknowledging: acks.acknowledging,
             has_pop: false,
+            has_other_queues: if has_other_queues { Some(true) } else { queues::are_noted_to_differ(launch, jvm.pid) },
         };
         if self.memory.may_have_old_routes(&facts) {
             facts.has_pop =

@@ -1,9 +1,9 @@
 //! Compares a running slave's queues with its master's. It carries the deletion of a topic to the slave at once. Any other
-//! difference becomes a warning, and a request for a restart.
+//! difference becomes a warning and a request for a restart, and the slave refuses consumers until then.
 
 use crate::{
     cluster::sync::RemoteLog,
-    converge::{Goal, Jvm, ProcessTask, metadata::master_of, process::is_silence},
+    converge::{Goal, Jvm, ProcessTask, fencing::broker::Signals, metadata::master_of, process::is_silence},
     rocketmq::{
         dispatch::Dispatch,
         remoting::{Broker, RemotingError},
@@ -18,7 +18,7 @@ use crate::{
 use rocketmq_agent_domain::{
     admission::{
         finding::QUEUES_DIFFER,
-        queue_repair::{Comparisons, deleted_topics, is_dormant, may_delete},
+        queue_repair::{Comparisons, deleted_topics, is_dormant, is_outdated, may_delete},
         queues::{Difference, are_plain, warnings},
     },
     desired::{Instance, Partner},
@@ -28,6 +28,7 @@ use std::{
     sync::Arc,
     time::{Duration, Instant},
 };
+use tokio::sync::watch;
 use tracing::info;
 
 const TIMEOUT: Duration = Duration::from_secs(5);
@@ -43,8 +44,16 @@ struct Watch {
     dispatch: Dispatch,
 }
 
-#[derive(Default)]
-pub(in crate::converge) struct QueueCheck(Option<Watch>);
+pub(in crate::converge) struct QueueCheck {
+    watch: Option<Watch>,
+    signals: watch::Sender<Signals>,
+}
+
+impl QueueCheck {
+    pub fn new(signals: watch::Sender<Signals>) -> Self {
+        Self { watch: None, signals }
+    }
+}
 
 pub fn are_compared(instance: &Instance) -> bool {
     !instance.launch.partners.is_empty() && instance.broker.as_ref().is_some_and(|it| are_plain(&it.config))
@@ -63,13 +72,13 @@ impl ProcessTask for QueueCheck {
         let Some((expected, master)) = expected.and_then(|it| Some((it, master_of(jvm, it)?))) else {
             return Ok(Next::Event);
         };
-        self.0.take_if(|it| it.host != master.host);
-        let watch = self.0.get_or_insert_with(|| {
+        self.watch.take_if(|it| it.host != master.host);
+        let watch = self.watch.get_or_insert_with(|| {
             let log = RemoteLog::new(master.host.clone(), Arc::clone(book), expected.group.clone());
             let (comparisons, dispatch) = Default::default();
             Watch { host: master.host.clone(), log, began: Instant::now(), comparisons, dispatch }
         });
-        let look = watch.look(jvm, instance, master).await;
+        let look = watch.look(jvm, instance, master, &self.signals).await;
         // The last verdict matters most when the master has just been lost.
         if let Some(error) = look.as_ref().err().filter(|error| !is_silence(error, true)) {
             verdicts::record(
@@ -85,7 +94,13 @@ impl ProcessTask for QueueCheck {
 }
 
 impl Watch {
-    async fn look(&mut self, jvm: &Jvm, instance: &Instance, master: &Partner) -> anyhow::Result<()> {
+    async fn look(
+        &mut self,
+        jvm: &Jvm,
+        instance: &Instance,
+        master: &Partner,
+        signals: &watch::Sender<Signals>,
+    ) -> anyhow::Result<()> {
         let (stamp, own) = (self.log.stamp().await?, jvm.broker(instance, TIMEOUT));
         if !self.comparisons.is_due(stamp, self.began.elapsed()) {
             return Ok(());
@@ -107,6 +122,9 @@ impl Watch {
         let mut left = self.comparisons.confirm(&found.differences, found.queues, stamp, self.began.elapsed());
         left.retain(|it| !dropped.contains(&it.topic));
         let (note, shown) = (queues::note(&instance.launch), (jvm.pid, warnings(&left, jvm.name.as_str())));
+        let misleads = found.differences.iter().any(|it| is_outdated(it) && !dropped.contains(&it.topic))
+            || shown.1.iter().any(|it| QUEUES_DIFFER.is(it));
+        signals.send_if_modified(|it| std::mem::replace(&mut it.has_other_queues, misleads) != misleads);
         let check = match shown.1.first() {
             Some(cause) => Check::Failed(cause.clone()),
             None if found.differences.is_empty() => Check::Passed,

@@ -18,7 +18,10 @@ use super::{
 };
 use crate::host::untrusted;
 use rocketmq_agent_domain::{
-    admission::queues::{ENTRY, Entry, Span, Survey},
+    admission::{
+        finding::QUEUES_DIFFER,
+        queues::{ENTRY, Entry, Span, Survey},
+    },
     desired::launch::Launch,
     vocabulary::Cause,
 };
@@ -36,6 +39,12 @@ const BLOCK: u64 = 204;
 /// Returns the note of how a member's queues differ from its master's, with the pid of the process that was compared.
 pub fn note(launch: &Launch) -> Note<(u32, Vec<Cause>)> {
     Note::new(&launch.directory, "queues")
+}
+
+/// Returns whether that note asks for a repair of this process, also after a restart of the agent; `None` if it is unreadable.
+pub fn are_noted_to_differ(launch: &Launch, pid: u32) -> Option<bool> {
+    let noted = note(launch).read().known().ok()?;
+    Some(noted.is_some_and(|(of, all)| of == pid && all.iter().any(|it| QUEUES_DIFFER.is(it))))
 }
 
 /// One queue.

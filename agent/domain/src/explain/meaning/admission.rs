@@ -58,7 +58,7 @@ meanings! {
         "Wait. Clients send to the other masters meanwhile." => "等待。客户端这段时间向其他主节点发送。";
     "queues-differ":
         "The same queue offset gives different messages on a slave and its master, for example after a topic was deleted and made again." => "同一个队列位点在从节点和主节点上给出不同的消息，例如在主题被删除又重建之后。",
-        "If the master were lost now, consumers of these topics could miss messages." => "如果主节点现在丢失，这些主题的消费者可能漏掉消息。",
+        "The slave refuses all consumers until it is repaired. If it replaced a lost master now, consumers of these topics could miss messages." => "修复之前，从节点拒绝所有消费者。如果它现在取代丢失的主节点，这些主题的消费者可能漏掉消息。",
         "Wait: the agent restarts the slave in a turn of the roll-out, and repairs its queues. It repairs none with RocksDB, double write or queue extensions: move the topic's clients to a new name, and delete it once it is read." => "请等待：agent 会通过滚动重启从节点，并修复它的队列。使用 RocksDB、双写或队列扩展时它不作修复：请让客户端改用新的主题名，读完后删除旧主题。";
     "queues-in-doubt":
         "A slave's queues have messages that its master's queues lack. The master may have lost files of its queues." => "从节点的队列里有主节点的队列所没有的消息。主节点可能丢失了队列文件。",
