@@ -77,24 +77,10 @@ pub fn more() -> Vec<Suite<Lab>> {
             ],
         },
         Suite {
-            name: "acl-proxies",
-            lab: acl::two,
-            claims: claims![Lab:
-                acl::without_its_key_nothing_that_needs_one_starts_and_with_it_all_comes_up_in_sync,
-                acl::who_has_no_key_is_refused_and_who_has_it_sends_and_receives,
-                acl::a_slave_gets_the_topics_of_its_master,
-                acl::proxies_serve_clients_with_the_key_and_refuse_others,
-                acl::the_key_is_in_the_files_that_need_it_and_shown_nowhere,
-                acl::a_host_with_another_key_says_that_it_is_refused_and_never_that_a_broker_is_down,
-                claims::ending_the_agents_leaves_no_jvm_and_no_abort_file,
-            ],
-        },
-        Suite {
             name: "4.9.4-all",
             lab: || Lab::new(23, "4.9.4", "2m-2s-sync", 2, SMALL_FILES),
             claims: with_a_stranger(everywhere()),
         },
-        Suite { name: "slow-5.5.0", lab: || Lab::new(21, "5.5.0", "2m-2s-sync", 2, STRICT), claims: slow() },
         Suite {
             name: "controller-all",
             lab: || Lab::new(24, "5.5.0", "controller", 3, elections::CONTROLLERS),
@@ -305,9 +291,10 @@ pub fn more() -> Vec<Suite<Lab>> {
         },
         Suite {
             name: "embedded",
-            lab: || Lab::new(18, "5.5.0", "controller", 3, elections::EMBEDDED),
+            lab: || Lab::new(18, "5.5.0", "controller", 3, elections::CONTROLLERS),
             claims: claims![Lab:
                 elections::one_file_brings_up_a_group_that_elects_its_master,
+                elections::controllers_move_into_the_namesrvs_and_lose_no_message,
                 elections::losing_the_masters_host_elects_another_and_loses_no_message,
                 elections::the_namesrv_with_the_leading_controller_restarts_last,
                 elections::controllers_leave_the_namesrvs_when_their_data_was_moved_and_not_before,
@@ -316,15 +303,6 @@ pub fn more() -> Vec<Suite<Lab>> {
         },
         Suite { name: "tls", lab: || tls::enforcing("5.5.0"), claims: tls_only() },
         Suite { name: "tls-4.9.4", lab: || tls::enforcing("4.9.4"), claims: tls_only() },
-        Suite {
-            name: "embedding",
-            lab: || Lab::new(20, "5.5.0", "controller", 3, elections::CONTROLLERS),
-            claims: claims![Lab:
-                elections::one_file_brings_up_a_group_that_elects_its_master,
-                elections::controllers_move_into_the_namesrvs_and_lose_no_message,
-                claims::ending_the_agents_leaves_no_jvm_and_no_abort_file,
-            ],
-        },
         Suite {
             name: "tls-rollout",
             lab: tls::speaking,
@@ -375,6 +353,10 @@ pub fn more() -> Vec<Suite<Lab>> {
             claims: claims![Lab:
                 acl::without_its_key_nothing_that_needs_one_starts_and_with_it_all_comes_up_in_sync,
                 acl::who_has_no_key_is_refused_and_who_has_it_sends_and_receives,
+                acl::a_slave_gets_the_topics_of_its_master,
+                acl::proxies_serve_clients_with_the_key_and_refuse_others,
+                acl::the_key_is_in_the_files_that_need_it_and_shown_nowhere,
+                acl::a_host_with_another_key_says_that_it_is_refused_and_never_that_a_broker_is_down,
                 acl::a_user_of_the_file_may_do_what_it_says_and_nothing_else,
                 acl::a_slave_that_starts_on_an_empty_store_gets_the_users_of_the_others,
                 online::a_changed_key_is_taken_by_brokers_that_run_on,

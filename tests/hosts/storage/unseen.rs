@@ -39,9 +39,9 @@ pub fn suites() -> Vec<Suite<Lab>> {
             "lost-queue",
             readme(),
             unseen::a_deletion_before_a_restart_of_the_master_costs_no_question,
+            unseen::a_lost_and_refilled_queue_costs_one_question_and_no_message,
             unseen::a_slave_keeps_a_queue_whose_folder_its_master_has_lost,
         ),
-        suite!("refilled-queue", readme(), unseen::a_lost_and_refilled_queue_costs_one_question_and_no_message),
         suite!("mixed-pair", readme().of_release("eee5e6c2"), released::a_mixed_pair_commits_and_survives_a_power_loss),
     ]
 }
@@ -124,15 +124,15 @@ pub fn a_deletion_before_a_restart_of_the_master_costs_no_question(lab: &mut Lab
 }
 
 /// Lets a stopped master lose a queue, which its slave must keep. Returns its messages.
-fn lose_queue(lab: &Lab) -> Vec<String> {
-    create(lab, GROUP, "Unread");
-    let (unread, vm1, slave) = (send(lab, GROUP, "Unread", "unread", 20), lab.host("vm1"), member(lab, "vm2", GROUP));
+fn lose_queue(lab: &Lab, topic: &str) -> Vec<String> {
+    create(lab, GROUP, topic);
+    let (unread, vm1, slave) = (send(lab, GROUP, topic, "unread", 20), lab.host("vm1"), member(lab, "vm2", GROUP));
     // RocketMQ would rebuild a queue whose messages are the last ones of the log.
     send(lab, GROUP, "Warm", "later", 5);
-    let kept = || lab.wait(slave.max_offset("Unread", 0)).ok();
+    let kept = || lab.wait(slave.max_offset(topic, 0)).ok();
     until(LONG, "the slave has the queue", || kept() == Some(20));
     stop(lab, "vm1");
-    vm1.ok(&["rm", "-r", &format!("/{DATA}/{GROUP}/store/consumequeue/Unread")]);
+    vm1.ok(&["rm", "-r", &format!("/{DATA}/{GROUP}/store/consumequeue/{topic}")]);
     ok(vm1, &format!("start {GROUP}"));
     until(2 * LONG, "the agent doubts the queue", || {
         assert!(kept().is_none_or(|end| end == 20), "the slave's queue was deleted");
@@ -142,7 +142,7 @@ fn lose_queue(lab: &Lab) -> Vec<String> {
 }
 
 pub fn a_slave_keeps_a_queue_whose_folder_its_master_has_lost(lab: &mut Lab) {
-    let (unread, vm1) = (lose_queue(lab), lab.host("vm1"));
+    let (unread, vm1) = (lose_queue(lab, "Unread"), lab.host("vm1"));
     let advice = crate::vm::text(&vm1.exec(&["rocketmq-agent", "explain"]));
     assert!(advice.contains("switchover"), "{advice}");
     ok(vm1, &format!("group switchover {GROUP} --yes"));
@@ -151,16 +151,16 @@ pub fn a_slave_keeps_a_queue_whose_folder_its_master_has_lost(lab: &mut Lab) {
 }
 
 pub fn a_lost_and_refilled_queue_costs_one_question_and_no_message(lab: &mut Lab) {
-    let (lost, refill) = (lose_queue(lab), send(lab, GROUP, "Unread", "refill", 5));
-    delivers(lab, "Unread", "UnreadReader", &refill);
-    until_members_agree(lab, "Unread");
+    let (lost, refill) = (lose_queue(lab, "Refilled"), send(lab, GROUP, "Refilled", "refill", 5));
+    delivers(lab, "Refilled", "RefilledReader", &refill);
+    until_members_agree(lab, "Refilled");
     lab.until_ready();
     let warnings = lab.instance("vm2", GROUP).unwrap().warnings;
     let questions =
         Vec::from_iter(warnings.iter().filter(|it| it.id == "messages-set-aside" || it.id == "queues-in-doubt"));
     let [question] = questions[..] else { panic!("{warnings:?}") };
-    assert_eq!(queue(lab, "vm1", "Unread").unwrap().len(), refill.len(), "nothing comes back unasked");
+    assert_eq!(queue(lab, "vm1", "Refilled").unwrap().len(), refill.len(), "nothing comes back unasked");
     lab.host("vm2").ok(&["sh", "-c", question.fix.split('`').nth(1).unwrap()]);
-    lab.receive_all("Unread", "UnreadReader", &lost);
-    delivers(lab, "Unread", "LateReader", &[refill, lost].concat());
+    lab.receive_all("Refilled", "RefilledReader", &lost);
+    delivers(lab, "Refilled", "LateReader", &[refill, lost].concat());
 }

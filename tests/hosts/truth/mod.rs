@@ -65,6 +65,9 @@ pub fn suites() -> Vec<Suite<Lab>> {
             busy::a_busy_master_blames_its_paused_slave,
             busy::a_busy_master_blames_its_frozen_disk,
             busy::a_busy_master_blames_its_collector,
+            topics::a_drain_says_when_a_silent_master_hides_its_topics,
+            notices::a_certificate_near_its_end_is_notified,
+            topics::an_unattended_roll_out_waits_three_minutes_for_a_topic_on_one_master,
         ),
         suite!(
             "errors-4.9.4",
@@ -74,13 +77,6 @@ pub fn suites() -> Vec<Suite<Lab>> {
             busy::a_busy_master_blames_the_rate_of_a_flood,
             busy::a_busy_master_blames_its_frozen_disk,
             busy::a_busy_master_blames_its_collector,
-        ),
-        suite!(
-            "warnings",
-            lab("5.5.0"),
-            topics::a_drain_says_when_a_silent_master_hides_its_topics,
-            notices::a_certificate_near_its_end_is_notified,
-            topics::an_unattended_roll_out_waits_three_minutes_for_a_topic_on_one_master,
         ),
     ]
 }
