@@ -77,6 +77,19 @@ pub fn more() -> Vec<Suite<Lab>> {
             ],
         },
         Suite {
+            name: "acl-proxies",
+            lab: acl::two,
+            claims: claims![Lab:
+                acl::without_its_key_nothing_that_needs_one_starts_and_with_it_all_comes_up_in_sync,
+                acl::who_has_no_key_is_refused_and_who_has_it_sends_and_receives,
+                acl::a_slave_gets_the_topics_of_its_master,
+                acl::proxies_serve_clients_with_the_key_and_refuse_others,
+                acl::the_key_is_in_the_files_that_need_it_and_shown_nowhere,
+                acl::a_host_with_another_key_says_that_it_is_refused_and_never_that_a_broker_is_down,
+                claims::ending_the_agents_leaves_no_jvm_and_no_abort_file,
+            ],
+        },
+        Suite {
             name: "4.9.4-all",
             lab: || Lab::new(23, "4.9.4", "2m-2s-sync", 2, SMALL_FILES),
             claims: with_a_stranger(everywhere()),
@@ -353,10 +366,6 @@ pub fn more() -> Vec<Suite<Lab>> {
             claims: claims![Lab:
                 acl::without_its_key_nothing_that_needs_one_starts_and_with_it_all_comes_up_in_sync,
                 acl::who_has_no_key_is_refused_and_who_has_it_sends_and_receives,
-                acl::a_slave_gets_the_topics_of_its_master,
-                acl::proxies_serve_clients_with_the_key_and_refuse_others,
-                acl::the_key_is_in_the_files_that_need_it_and_shown_nowhere,
-                acl::a_host_with_another_key_says_that_it_is_refused_and_never_that_a_broker_is_down,
                 acl::a_user_of_the_file_may_do_what_it_says_and_nothing_else,
                 acl::a_slave_that_starts_on_an_empty_store_gets_the_users_of_the_others,
                 online::a_changed_key_is_taken_by_brokers_that_run_on,

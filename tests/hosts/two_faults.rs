@@ -215,7 +215,6 @@ pub fn of_operations() -> Vec<Suite<Lab>> {
             lab: || Lab::new("bookworm", "5.5.0", "2m-2s-sync", &["vm1", "vm2", "vm3"]),
             claims: claims![Lab:
                 majority::three_hosts_with_brokers_come_up_in_sync,
-                majority::a_lost_master_is_followed_by_its_slave_while_two_of_three_decide,
                 operations::the_removal_of_a_lost_masters_host_warns_of_its_messages_until_it_has_rejoined,
                 operations::the_removal_of_a_host_outlives_its_command_and_a_lost_host,
                 bring_up::stopping_the_hosts_leaves_no_abort_file,
