@@ -99,7 +99,8 @@ pub fn a_consumer_skips_nothing_between_the_stops_of_a_master_and_its_differing_
     lab.host("vm2").ok(&["systemctl", "restart", "rocketmq-agent"]);
     ok(&lab.vms[0], &format!("stop {GROUP} --now"));
     let reader = Application::start(lab, "BetweenReader:Between:*:reader");
-    let log = || fs::read_to_string(lab.dir.join("logs/rocketmqlogs/rocketmq_client.log")).unwrap_or_default();
+    // The client has the broker's jars, and with them its logback file.
+    let log = || fs::read_to_string(lab.dir.join("logs/rocketmqlogs/broker_default.log")).unwrap_or_default();
     until(LONG, "the consumer has asked the slave", || {
         !reader.lines("body ").is_empty() || log().contains("pulling message is forbidden")
     });

@@ -94,8 +94,10 @@ fn brokers_get_ahead(lab: &Lab, running: [usize; 2]) {
 }
 
 /// Shows that elections work again, and that nothing was lost on the way.
-fn elections_work(lab: &Lab, clients: Workload) {
+fn elections_work(lab: &Lab, mut clients: Workload) {
     until_both_have_two_copies(lab);
+    // A broker lists no epoch that follows one without messages.
+    GROUPS.iter().for_each(|group| clients.until_acknowledged_by(group, 100));
     elect(lab, GROUPS.map(|group| lab.in_role(group, Role::Slave)[0]));
     all_is_well(lab, clients);
     all_logs_agree(lab);
