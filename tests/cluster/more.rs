@@ -94,6 +94,7 @@ pub fn more() -> Vec<Suite<Lab>> {
             lab: || Lab::new(23, "4.9.4", "2m-2s-sync", 2, SMALL_FILES),
             claims: with_a_stranger(everywhere()),
         },
+        Suite { name: "slow-5.5.0", lab: || Lab::new(21, "5.5.0", "2m-2s-sync", 2, STRICT), claims: slow() },
         Suite {
             name: "controller-all",
             lab: || Lab::new(24, "5.5.0", "controller", 3, elections::CONTROLLERS),
@@ -304,10 +305,9 @@ pub fn more() -> Vec<Suite<Lab>> {
         },
         Suite {
             name: "embedded",
-            lab: || Lab::new(18, "5.5.0", "controller", 3, elections::CONTROLLERS),
+            lab: || Lab::new(18, "5.5.0", "controller", 3, elections::EMBEDDED),
             claims: claims![Lab:
                 elections::one_file_brings_up_a_group_that_elects_its_master,
-                elections::controllers_move_into_the_namesrvs_and_lose_no_message,
                 elections::losing_the_masters_host_elects_another_and_loses_no_message,
                 elections::the_namesrv_with_the_leading_controller_restarts_last,
                 elections::controllers_leave_the_namesrvs_when_their_data_was_moved_and_not_before,
@@ -316,6 +316,15 @@ pub fn more() -> Vec<Suite<Lab>> {
         },
         Suite { name: "tls", lab: || tls::enforcing("5.5.0"), claims: tls_only() },
         Suite { name: "tls-4.9.4", lab: || tls::enforcing("4.9.4"), claims: tls_only() },
+        Suite {
+            name: "embedding",
+            lab: || Lab::new(20, "5.5.0", "controller", 3, elections::CONTROLLERS),
+            claims: claims![Lab:
+                elections::one_file_brings_up_a_group_that_elects_its_master,
+                elections::controllers_move_into_the_namesrvs_and_lose_no_message,
+                claims::ending_the_agents_leaves_no_jvm_and_no_abort_file,
+            ],
+        },
         Suite {
             name: "tls-rollout",
             lab: tls::speaking,
