@@ -2,10 +2,12 @@
 
 use crate::{
     lab::{LONG, Lab, Sender, is_running, kill_9, poll, until},
+    real::signal,
     rollout::with_file,
     traps::with_frozen_agent,
 };
 use rocketmq_agent::rocketmq::remoting::{SubscriptionGroup, TopicConfig};
+use rustix::process::Signal;
 use std::fs;
 
 const GROUP: &str = "OrdersShop";
@@ -102,11 +104,17 @@ pub fn topics_that_a_master_loses_at_once_are_named_and_made_again(lab: &mut Lab
         until(LONG, "the master has ended", || !is_running(pid));
         fs::write(&file, "{\"topicConfigTable\":{}}").unwrap();
     });
+    // The advice comes while the broker still starts.
+    let starting = poll(LONG, "it starts again", || {
+        lab.instance("vm1", "broker-a")?.pid.filter(|it| *it != pid).ok_or("not yet".to_owned())
+    });
+    signal(starting, Signal::STOP);
     let said = lab.until_reason("vm1", "broker-a", "topics-lost");
     assert!(topics.iter().all(|topic| said.contains(topic)), "{said}");
     let shown = String::from_utf8(lab.agents[0].run(&["backup", "show", "broker-a"]).stdout).unwrap();
     assert!(topics.iter().all(|topic| shown.contains(&format!("topic {topic}: "))), "{shown}");
 
+    signal(starting, Signal::CONT);
     let said = lab.agents[0].run(&["restore", "broker-a", "--yes"]);
     assert!(said.status.success(), "{said:?}");
     let there = lab.wait(lab.broker("vm1", "broker-a").topics()).unwrap();

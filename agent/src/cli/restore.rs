@@ -1,7 +1,7 @@
 //! `restore`: replaces a broker's unreadable files of topics, consumer groups or offsets with their newest good copy.
 //! It also re-creates topics and groups that a master lost all at once. Shows them first, and asks.
 
-use super::{audited::Audited, exit_code, language::say, question::asked};
+use super::{audited::Audited, exit_code, language::say, question::asked, status};
 use crate::{
     config::{cluster::Cluster, inventory::Inventory, settings::Settings},
     host::{accounts, clock},
@@ -20,12 +20,14 @@ use anyhow::{Context, bail};
 use rocketmq_agent_domain::{
     admission::offsets::Offsets,
     desired::{Instance, launch::Launch},
+    health::report::State,
     placement::MASTER_ID,
     vocabulary::{InstanceName, Role, Span, Timestamp},
 };
 use std::{process::ExitCode, time::Duration};
 
 const TIMEOUT: Duration = Duration::from_secs(10);
+const BETWEEN_LOOKS: Duration = Duration::from_secs(1);
 
 #[derive(Debug, clap::Args)]
 pub(super) struct Restore {
@@ -113,7 +115,7 @@ impl Restore {
         if had.is_empty() {
             bail!(text!("there is no copy from {} or before", "没有 {} 或更早的副本", clock::in_words(time)));
         }
-        let master = master(inventory, instance).await?;
+        let master = master(settings, inventory, instance).await?;
         let offsets = master.consumer_offsets().await?;
         had.metadata = had.metadata.missing_in(&Metadata::of(&master).await?);
         had.offsets.retain(|name, _| !offsets.contains_key(name));
@@ -163,7 +165,7 @@ impl Restore {
             say(text!("nothing was changed", "什么也没有改变"))?;
             return Ok(exit_code::code(exit_code::FAILED));
         }
-        let master = master(inventory, instance).await?;
+        let master = master(settings, inventory, instance).await?;
         let audited = Audited::begins(settings, "restore", text!("{name}: {names}", "{name}：{names}"), "");
         let mut made = metadata.create_on(&master).await;
         if made.is_ok() {
@@ -178,10 +180,11 @@ impl Restore {
 }
 
 /// Returns the master of a broker's group. The copies of its slave are as good.
-async fn master(inventory: &Inventory, instance: &Instance) -> anyhow::Result<Broker> {
+async fn master(settings: &Settings, inventory: &Inventory, instance: &Instance) -> anyhow::Result<Broker> {
     let Cluster { topology, placement, .. } = &inventory.cluster;
     let client = acl::client(topology, placement, TIMEOUT)?;
     if instance.launch.role == Role::Master {
+        until_started(settings, &instance.launch.instance).await?;
         return Ok(Broker::new(&client, instance.address.to_string(), TIMEOUT));
     }
     let group = instance.launch.instance.as_str();
@@ -189,6 +192,27 @@ async fn master(inventory: &Inventory, instance: &Instance) -> anyhow::Result<Br
     let address = info.address(group, MASTER_ID);
     let address = address.with_context(|| text!("{group} has no master", "{group} 没有主节点"))?;
     Ok(Broker::new(&client, address, TIMEOUT))
+}
+
+/// Waits while this host's agent says that a broker starts. The agent names lost topics before the broker answers, and a
+/// recovery takes as long as its store needs.
+async fn until_started(settings: &Settings, name: &InstanceName) -> anyhow::Result<()> {
+    let is_starting = async || {
+        let Ok(report) = status::of_agent(status::own_agent(settings)).await else { return false };
+        report.instances().any(|(host, it)| {
+            *host == report.seen_from && it.instance == *name && it.state == State::Starting && !it.answers
+        })
+    };
+    if is_starting().await {
+        say(text!(
+            "waiting until {name} has started. Ctrl-C changes nothing",
+            "等待 {name} 启动完成。按 Ctrl-C 不会改变任何东西"
+        ))?;
+        while is_starting().await {
+            tokio::time::sleep(BETWEEN_LOOKS).await;
+        }
+    }
+    Ok(())
 }
 
 /// Sets lost offsets. A group that has read something since keeps what it has.
