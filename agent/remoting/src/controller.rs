@@ -174,6 +174,14 @@ impl Controller {
         Ok(self.endpoint.read::<SyncStates>(request).await?.replicas_info_table)
     }
 
+    /// Returns the in-sync members of one group; none if the controllers do not know it.
+    ///
+    /// # Errors
+    /// See [`Self::sync_states`].
+    pub async fn sync_state(&self, group: &str) -> Result<SyncState, RemotingError> {
+        Ok(self.sync_states(&[group]).await?.remove(group).unwrap_or_default())
+    }
+
     /// Forgets these members. A group without members is forgotten too (code 1011).
     ///
     /// # Errors

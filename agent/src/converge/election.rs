@@ -7,7 +7,6 @@ use crate::{
         remoting::{Broker, Client, Controller, Replica},
         succession,
     },
-    supervise::{restarts::Reason, sockets::Sockets},
     tasks::{
         Next,
         verdicts::{self, Subject},
@@ -15,17 +14,9 @@ use crate::{
 };
 use futures_util::future::join_all;
 use rocketmq_agent_domain::{
-    admission::elected::has_strayed,
     desired::{Desired, Instance, Partner},
-    health::{
-        cluster::ClusterReport,
-        deadlock::{self, Deadlock, Tenure},
-        disk,
-        facts::MemberFacts,
-        finding::HEIR_UNFIT,
-        report::HostReport,
-    },
-    vocabulary::{Cause, Check, Fact, InstanceName, Role},
+    health::{cluster::ClusterReport, disk, finding::HEIR_UNFIT, report::HostReport},
+    vocabulary::{Cause, Check, InstanceName, Role},
 };
 use std::{
     net::SocketAddr,
@@ -112,7 +103,7 @@ impl<'e> Election<'e> {
         let controller =
             Controller::leader(client, &self.desired.controllers, TIMEOUT).await.map_err(anyhow::Error::msg)?;
         let group = self.group.as_str();
-        let state = controller.sync_states(&[group]).await?.remove(group).unwrap_or_default();
+        let state = controller.sync_state(group).await?;
         let (broker, mut lacks) = (|at: SocketAddr| Broker::new(client, at.to_string(), TIMEOUT), None);
         for next in state.in_sync_replicas.into_iter().filter(|it| it.alive) {
             let Some(candidate) =
@@ -215,86 +206,5 @@ impl ProcessTask for CandidateWatch {
             return Ok(Next::Event);
         }
         Ok(Next::After((began.elapsed() * SPARING).clamp(PAUSES[0], PAUSES[1])))
-    }
-}
-
-/// Restarts a member that an election has left stuck.
-#[derive(Default)]
-pub(super) struct DeadlockWatch {
-    began: Option<Instant>,
-    of_master: Tenure,
-    of_slave: Deadlock,
-    /// An uncounted epoch that the process is known to have heard of.
-    heard_epoch: Option<u32>,
-}
-
-impl ProcessTask for DeadlockWatch {
-    fn applies(instance: &Instance) -> bool {
-        has_controllers(instance)
-    }
-
-    async fn pass(&mut self, jvm: &Jvm, goal: &Goal, instance: &Instance) -> anyhow::Result<Next> {
-        let Some(reason) = self.reason(jvm, instance).await? else {
-            return self.announce_epoch(jvm, goal, instance).await.map(|()| Next::Event);
-        };
-        let hosts = jvm.inputs.peers.others().await;
-        let all = hosts.values().filter_map(Fact::known).flat_map(|host| &host.instances);
-        if deadlock::may_restart(all.filter(|it| it.instance == jvm.name).map(|it| it.state)) {
-            jvm.restart(reason);
-            self.of_master = Tenure::default();
-        }
-        Ok(Next::Event)
-    }
-}
-
-impl DeadlockWatch {
-    /// Tells a slave the uncounted epoch that it lists, so that it takes no sends after an election ([`deadlock`]).
-    async fn announce_epoch(&mut self, jvm: &Jvm, goal: &Goal, instance: &Instance) -> anyhow::Result<()> {
-        let epoch = jvm.fact(|it| it.members.as_ref()?.uncounted_epoch).filter(|it| Some(*it) != self.heard_epoch);
-        let (Some(epoch), Some(expected)) = (epoch, &instance.broker) else { return Ok(()) };
-        let (name, group) = (&jvm.name, expected.group.as_str());
-        let leader = Controller::leader(&jvm.client, &goal.desired.controllers, TIMEOUT).await;
-        // The probe may have asked the controllers just before an ordinary election.
-        let state = leader.map_err(anyhow::Error::msg)?.sync_states(&[group]).await?.remove(group);
-        let state = state.filter(|it| it.master_epoch < Some(epoch)).unwrap_or_default();
-        if let Some(master) = state.master().filter(|it| it.broker_address != expected.client_address.to_string()) {
-            jvm.broker(instance, TIMEOUT).announce_epoch(epoch, master).await?;
-            info!(instance = %name, "{name}: it lists the uncounted epoch {epoch}, and restarts if it is elected");
-            self.heard_epoch = Some(epoch);
-        }
-        Ok(())
-    }
-
-    /// Finds a master that was elected before [`Self::announce_epoch`], also while no agent ran.
-    async fn hides_messages(&mut self, jvm: &Jvm, instance: &Instance) -> anyhow::Result<bool> {
-        let epochs = jvm.fact(|it| it.members.as_ref()?.epochs).filter(|it| it.leads && it.are_ahead());
-        let Some(listed) = epochs.map(|it| it.own).filter(|it| Some(*it) != self.heard_epoch) else { return Ok(false) };
-        let is_unheard = jvm.broker(instance, TIMEOUT).obeyed_epoch().await?.is_some_and(|it| it < listed);
-        self.heard_epoch = (!is_unheard).then_some(listed);
-        Ok(is_unheard)
-    }
-
-    async fn reason(&mut self, jvm: &Jvm, instance: &Instance) -> anyhow::Result<Option<Reason>> {
-        let Some(expected) = &instance.broker else { return Ok(None) };
-        let (members, now) = (jvm.fact(|it| it.members.clone()), self.began.get_or_insert_with(Instant::now).elapsed());
-        let (state, own) = (members.as_ref().and_then(MemberFacts::state), expected.client_address.to_string());
-        let master = state.and_then(|it| deadlock::awaited_master(it, &own));
-        let is_due = self.of_slave.lasts(master.is_some(), now);
-        if self.of_master.has_failed(&own, members.as_ref(), now) || self.hides_messages(jvm, instance).await? {
-            return Ok(Some(Reason::Deadlock));
-        }
-        let Some(master) = master.filter(|_| is_due) else { return Ok(None) };
-        // A slave may catch up for hours, and the list of sockets is long.
-        self.of_slave = Deadlock::default();
-        let (master, slaves): (Vec<_>, Vec<_>) =
-            expected.others().into_iter().partition(|it| it.client_address.to_string() == *master);
-        let sockets = Sockets::of(jvm.pid);
-        if slaves.iter().flat_map(|it| sockets.established(it.ha_address)).any(|it| it.file_of(jvm.pid).is_some()) {
-            return Ok(Some(Reason::FollowsSlave));
-        }
-        let Some(master) = master.first() else { return Ok(None) };
-        let (own, _) = jvm.broker(instance, TIMEOUT).epochs().await?;
-        let (of_master, _) = Broker::new(&jvm.client, master.address.to_string(), TIMEOUT).epochs().await?;
-        Ok(has_strayed(&own, &of_master).then_some(Reason::OtherEpoch))
     }
 }

@@ -4,6 +4,7 @@
 
 mod bystanders;
 pub mod consumers;
+mod deadlock;
 pub mod election;
 pub mod fencing;
 pub mod metadata;
@@ -134,7 +135,7 @@ fn tasks_of(jvm: &Jvm, report: &InstanceReport, fenced: &watch::Sender<fences::R
         jvm.spawn(tasks, table::HIDDEN_TOPICS, metadata::outdated_topics::HiddenTopics::default());
         jvm.spawn(tasks, table::CANDIDATES, election::CandidateWatch);
         jvm.spawn(tasks, table::DISK_FAILOVER, election::DiskFailover);
-        jvm.spawn(tasks, table::DEADLOCK, election::DeadlockWatch::default());
+        jvm.spawn(tasks, table::DEADLOCK, deadlock::DeadlockWatch::default());
     }
     all
 }

@@ -42,10 +42,7 @@ pub(super) async fn ask(
         ))
     };
     let (others, listed) = join(asked, listed).await;
-    let (epochs, uncounted_epoch) = match listed {
-        Some((true, epochs)) => (Some(epochs), None),
-        Some((false, epochs)) => (None, epochs.are_ahead().then_some(epochs.own)),
-        None => (None, None),
-    };
+    let epochs = listed.and_then(|(is_elected, it)| is_elected.then_some(it));
+    let uncounted_epoch = listed.and_then(|(_, it)| it.are_ahead().then_some(it.own));
     Some(MemberFacts { others: others.into_iter().collect(), sync, epochs, uncounted_epoch })
 }

@@ -49,7 +49,11 @@ fn members(lab: &Lab) -> [[Broker; 2]; 2] {
 
 /// Returns the last epoch that each member of a group lists.
 fn listed(lab: &Lab, group: &[Broker; 2]) -> [Option<u32>; 2] {
-    group.each_ref().map(|member| Some(lab.wait(member.epochs()).ok()?.0.last()?.epoch))
+    group.each_ref().map(|member| last_epoch(lab, member))
+}
+
+fn last_epoch(lab: &Lab, member: &Broker) -> Option<u32> {
+    Some(lab.wait(member.epochs()).ok()?.0.last()?.epoch)
 }
 
 /// Adds entries without an effect to the controllers' log, as a busy hour would.
@@ -162,9 +166,9 @@ pub fn groups_that_are_far_ahead_outlive_a_host(lab: &mut Lab) {
 }
 
 /// Tells only the master of a high epoch, which its slave then copies with the log. Returns that epoch.
-fn slave_copies_high_epoch(lab: &Lab, group: &str, members: &[Broker; 2]) -> u32 {
+fn slave_copies_high_epoch(lab: &Lab, group: &str, members: &[Broker; 2], lead: u32) -> u32 {
     let state = &lab.wait(leader(lab).unwrap().sync_states(&[group])).unwrap()[group];
-    let high = state.master_epoch.unwrap() + 600;
+    let high = state.master_epoch.unwrap() + lead;
     warm_up(lab, group);
     lab.wait(members[0].announce_epoch(high, state.master().unwrap())).unwrap();
     warm_up(lab, group);
@@ -172,17 +176,24 @@ fn slave_copies_high_epoch(lab: &Lab, group: &str, members: &[Broker; 2]) -> u32
     high
 }
 
-/// No agent sees the elections. The slave of the second group copies its epoch after its agent has stopped.
+/// No agent sees the elections. Each tells the first group's slave alone. The second group's slave copies its epoch after both
+/// have stopped.
 pub fn a_slave_that_has_copied_a_high_epoch_hides_no_message_after_its_election(lab: &mut Lab) {
     elect(lab, ["vm1", "vm1"]);
     create(lab, GROUP, "Copied");
     let (all, mut sent) = (members(lab), send(lab, GROUP, "Copied", "old", 20));
-    let (heir, high) = (&all[0][1], slave_copies_high_epoch(lab, GROUP, &all[0]));
+    let heir = &all[0][1];
     until(LONG, "the slave has the topic", || lab.wait(heir.topics()).unwrap().contains_key("Copied"));
-    let has_noticed = || lab.host("vm2").journal("rocketmq-agent", 1000).contains(&format!("uncounted epoch {high}"));
-    until(LONG / 8, "its agent has noticed", has_noticed);
-    systemctl(lab, &["vm2"], "stop", "agent");
-    slave_copies_high_epoch(lab, GROUPS[1], &all[1]);
+    for (running, stopped, lead) in [("vm2", "vm1", 600), ("vm1", "vm2", 700)] {
+        systemctl(lab, &[stopped], "stop", "agent");
+        systemctl(lab, &[running], "start", "agent");
+        let line = format!("uncounted epoch {}", slave_copies_high_epoch(lab, GROUP, &all[0], lead));
+        until(LONG / 4, "the agent has told the slave", || {
+            lab.host(running).journal("rocketmq-agent", 1000).contains(&line)
+        });
+    }
+    systemctl(lab, &["vm1"], "stop", "agent");
+    slave_copies_high_epoch(lab, GROUPS[1], &all[1], 600);
     lab.vm("vm1").vanish();
     until(LONG, "the other slave obeys its election", || lab.wait(all[1][1].epochs()).unwrap().1);
     let mut bodies = (0..).map(|number| format!("new-{number}"));
@@ -192,8 +203,7 @@ pub fn a_slave_that_has_copied_a_high_epoch_hides_no_message_after_its_election(
     });
     systemctl(lab, &["vm2"], "start", "agent");
     until(LONG / 2, "both lead in a counted epoch", || {
-        let last = |[_, heir]: &[Broker; 2]| Some(lab.wait(heir.epochs()).ok()?.0.last()?.epoch);
-        counts(lab).is_some_and(|counts| all.each_ref().map(last) == counts.map(Some))
+        counts(lab).is_some_and(|counts| all.each_ref().map(|[_, heir]| last_epoch(lab, heir)) == counts.map(Some))
     });
     lab.vm("vm1").boot();
     until_both_have_two_copies(lab);

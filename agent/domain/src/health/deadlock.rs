@@ -9,7 +9,7 @@
 //!
 //! A slave may also copy such an epoch with its master's log, and never hear of it. It then obeys its election, but its store
 //! does not: new messages get old queue offsets, and no consumer receives them (5.5.0 `AutoSwitchHAService.changeToMaster`).
-//! So its agent tells it that epoch beforehand. It then ignores the election, and restarts.
+//! So the agents of the group tell it that epoch beforehand. It then ignores the election, and restarts.
 //!
 //! A broker does not list an epoch that follows one without messages, nor any epoch of its in-sync set. So the rules also
 //! judge the effect alone.
@@ -43,6 +43,8 @@ pub struct Tenure {
     blockade: Deadlock,
     /// It was seen while it was not elected, and has not been seen to lead in a counted epoch since.
     is_new: bool,
+    /// An uncounted epoch in which it is known to lead.
+    sound_epoch: Option<u32>,
 }
 
 impl Tenure {
@@ -60,6 +62,18 @@ impl Tenure {
         }
         let has_lasted = self.blockade.lasts(members.is_some_and(blocks_sends), now);
         has_lasted || is_ahead && (self.is_new || self.blockade.0.is_some_and(|since| now >= since + BRIEF))
+    }
+
+    /// Returns the uncounted epoch that a leading member lists, until [`Self::hides_messages`] has found it sound.
+    pub fn doubtful_epoch(&self, epochs: Option<Epochs>) -> Option<u32> {
+        epochs.filter(|it| it.leads && it.are_ahead() && Some(it.own) != self.sound_epoch).map(|it| it.own)
+    }
+
+    /// Takes in the last epoch that the member has obeyed, and returns whether its store has missed that election.
+    pub fn hides_messages(&mut self, listed: u32, obeyed: Option<u32>) -> bool {
+        let has_missed = obeyed.is_some_and(|it| it < listed);
+        self.sound_epoch = (!has_missed).then_some(listed);
+        has_missed
     }
 }
 
@@ -145,6 +159,17 @@ mod tests {
         assert_eq!(restart(&[("a", 602); 60], &[]), None);
         assert_eq!(restart(&[("a", 602); 60], &[OTHER]), Some(5));
         assert_eq!(restart(&[("a", 3); 60], &[OTHER]), Some(45));
+    }
+
+    #[test]
+    fn a_master_hides_messages_if_it_leads_in_a_lower_epoch_than_it_lists() {
+        let listing = |own, leads| Some(Epochs { own, of_controllers: 3, leads, has_heir: false });
+        let mut tenure = Tenure::default();
+        assert_eq!([listing(3, true), listing(602, false), None].map(|it| tenure.doubtful_epoch(it)), [None; 3]);
+        assert!(tenure.hides_messages(602, Some(3)));
+        assert_eq!(tenure.doubtful_epoch(listing(602, true)), Some(602));
+        assert!(!tenure.hides_messages(602, Some(602)));
+        assert_eq!([602, 700].map(|it| tenure.doubtful_epoch(listing(it, true))), [None, Some(700)]);
     }
 
     #[test]

@@ -87,7 +87,7 @@ pub struct MemberFacts {
     pub sync: Option<Fact<SyncState>>,
     /// Known only of the elected member.
     pub epochs: Option<Epochs>,
-    /// The last epoch that any other member lists, if the controllers have not counted it.
+    /// The last epoch that the member lists, elected or not, if the controllers have not counted it.
     pub uncounted_epoch: Option<u32>,
 }
 

@@ -21,7 +21,7 @@ impl Seeker<'_> {
 
     pub(super) async fn group(&self) -> anyhow::Result<Group> {
         let name = self.store.broker.as_str();
-        let state = self.leader().await?.sync_states(&[name]).await?.remove(name).unwrap_or_default();
+        let state = self.leader().await?.sync_state(name).await?;
         let master = state.master_broker_id;
         Ok(Group {
             in_sync: in_sync(self.facts.instance, &state),
