@@ -2,7 +2,7 @@
 
 use super::epochs::{STORE, elect, leader, slave_waits_for_its_master};
 use crate::{
-    aged::past::{GROUP, create, is_acknowledged, send, warm_up},
+    aged::past::{GROUP, create, is_acknowledged, send},
     commit_logs::{GROUPS, all_logs_agree},
     failover::{all_is_well, until_both_have_two_copies},
     lab::Lab,
@@ -167,11 +167,12 @@ pub fn groups_that_are_far_ahead_outlive_a_host(lab: &mut Lab) {
 
 /// Tells only the master of a high epoch, which its slave then copies with the log. Returns that epoch.
 fn slave_copies_high_epoch(lab: &Lab, group: &str, members: &[Broker; 2], lead: u32) -> u32 {
-    let state = &lab.wait(leader(lab).unwrap().sync_states(&[group])).unwrap()[group];
+    let state = lab.wait(leader(lab).unwrap().sync_state(group)).unwrap();
     let high = state.master_epoch.unwrap() + lead;
-    warm_up(lab, group);
+    let append = || until(LONG, "the master takes a send", || is_acknowledged(lab, &members[0], "Warm", "up".into()));
+    append();
     lab.wait(members[0].announce_epoch(high, state.master().unwrap())).unwrap();
-    warm_up(lab, group);
+    append();
     until(LONG, "both members list the epoch", || listed(lab, members) == [Some(high); 2]);
     high
 }
