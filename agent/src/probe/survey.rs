@@ -15,7 +15,7 @@ use rocketmq_agent_domain::{
     admission::offsets::Offsets,
     health::{
         consumers::{Backlog, DEAD_LETTERS, Progress, Reading, Stillness, unread},
-        readers::{Reader, Readers},
+        readers::{Duplicates, Reader, Readers},
     },
     rocketmq::store::retention,
     topology::{Declared, Thresholds},
@@ -47,7 +47,8 @@ const BROADCAST: &str = "@broadcast";
 /// Looks at the consumer groups of one broker, and remembers which queues stand still.
 #[derive(Debug, Default)]
 pub struct Survey {
-    /// Leave the broker time between requests, and ask nothing more about an idle group that has read everything.
+    /// Leave the broker time between requests, and ask nothing more about an idle group that has read everything. Such a
+    /// survey is repeated, so it reports members with one id only when they last.
     is_gentle: bool,
     /// A person has named the groups, and their members are asked even just after a rebalance.
     is_by_name: bool,
@@ -66,6 +67,7 @@ struct Memory {
     /// The sum of its offsets.
     position: i64,
     has_flaw: bool,
+    duplicates: Duplicates,
     /// Its members have not been asked yet.
     is_unsettled: bool,
     /// When they were asked, a digest of who they were, and whether all answered.
@@ -102,9 +104,9 @@ impl Survey {
         self
     }
 
-    /// Returns whether a group's members are still to be asked.
+    /// Returns whether a group's members are still to be asked or counted.
     pub fn has_questions(&self) -> bool {
-        self.groups.values().any(|it| it.is_unsettled)
+        self.groups.values().any(|it| it.is_unsettled || it.duplicates.are_in_doubt(clock::now()))
     }
 
     /// Takes the brokers of the other groups.
@@ -204,6 +206,10 @@ impl Survey {
         let mut backlogs = memory.stillness.see(group, &reading, thresholds, clock::now());
         memory.position = position;
         memory.has_flaw = backlogs.iter().any(|it| it.subscribers.is_some() || it.twins.is_some());
+        memory.duplicates.see(readers, clock::now());
+        if self.is_gentle && memory.duplicates.are_in_doubt(clock::now()) {
+            backlogs.iter_mut().for_each(|it| it.twins = None);
+        }
         reading.queues.sort_by_key(|it| it.read_until);
         for backlog in &mut backlogs {
             match self.oldest(source.broker, backlog, &reading.queues, thresholds).await {

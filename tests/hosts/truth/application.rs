@@ -4,6 +4,7 @@ use crate::{
     lab::Lab,
     real::{LONG, made, root, until},
 };
+use rustix::process::{Pid, Signal, kill_process};
 use std::{
     fs,
     process::{Child, Command, Stdio},
@@ -26,6 +27,11 @@ impl Application {
         let it = Self(java.spawn().unwrap(), log);
         until(LONG, "the application has started", || !it.lines("started").is_empty());
         it
+    }
+
+    /// Leaves its connections open and silent, as a lost machine would.
+    pub fn freeze(&self) {
+        kill_process(Pid::from_child(&self.0), Signal::STOP).unwrap();
     }
 
     /// Returns the rest of each line that begins so.

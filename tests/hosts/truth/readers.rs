@@ -21,9 +21,11 @@ fn row(lab: &Lab, group: &str, topic: &str) -> Value {
 
 pub fn groups_that_miss_messages_are_named_with_their_members(lab: &mut Lab) {
     ["Orders", "Refunds"].iter().for_each(|topic| lab.create_topic(topic));
+    let lost = Application::start(lab, "Returned:Orders:*:again");
+    lost.freeze();
     let _one = Application::start(
         lab,
-        "Topics:Orders:*:a Tags:Orders:x:a Twins:Orders:*:same Sound:Orders:x||y:a Caches:Orders:*:a:all",
+        "Returned:Orders:*:again Topics:Orders:*:a Tags:Orders:x:a Twins:Orders:*:same Sound:Orders:x||y:a Caches:Orders:*:a:all",
     );
     let _other = Application::start(
         lab,
@@ -35,6 +37,7 @@ pub fn groups_that_miss_messages_are_named_with_their_members(lab: &mut Lab) {
             .for_each(|group| lab.wait(master(lab, GROUP).set_offset(group, topic, 0, 0)).unwrap());
     }
     for (group, topic, state) in [
+        ("Returned", "Orders", Some("same-client-id")),
         ("Topics", "Orders", Some("subscriptions-differ")),
         ("Topics", "Refunds", Some("subscriptions-differ")),
         ("Tags", "Orders", Some("subscriptions-differ")),
@@ -56,6 +59,8 @@ pub fn groups_that_miss_messages_are_named_with_their_members(lab: &mut Lab) {
     for id in ["subscriptions-differ", "same-client-id"] {
         assert_eq!(lab.until_reason("vm1", GROUP, id).matches("10.77.0.254:").count(), 2);
     }
+    let journal = lab.host("vm1").journal("rocketmq-agent", 1000);
+    assert!(!journal.contains("group Returned"), "a dead connection counts as a member: {journal}");
     // Both have an offset in this topic, and neither waits for it.
     send(lab, GROUP, "Refunds", "late", 100);
     poll(LONG, "`unread` leaves them out a minute after their start", || {

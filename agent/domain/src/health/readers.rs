@@ -12,6 +12,8 @@ const NAMED: usize = 4;
 const SETTLED: Duration = Duration::from_secs(60);
 /// A version that is further ahead is no time in milliseconds.
 const SKEW: Duration = Duration::from_secs(86_400);
+/// A broker lists a dead connection for 120 s (`channelExpiredTimeout`), and looks for such every 10 s.
+const LEFTOVER: Duration = Duration::from_secs(150);
 
 /// Topic → the expression that selects its messages.
 pub type Subscription = BTreeMap<String, String>;
@@ -82,6 +84,21 @@ impl Readers {
     }
 }
 
+/// Since when a group has had members with one id. A client that has reconnected looks the same for a while.
+#[derive(Debug, Clone, Copy, Default)]
+pub struct Duplicates(Option<Timestamp>);
+
+impl Duplicates {
+    pub fn see(&mut self, readers: &Readers, now: Timestamp) {
+        self.0 = readers.twins().map(|_| self.0.unwrap_or(now));
+    }
+
+    /// Returns whether they may still be dead connections of a single client.
+    pub fn are_in_doubt(self, now: Timestamp) -> bool {
+        self.0.is_some_and(|since| now.since(since) < LEFTOVER)
+    }
+}
+
 /// Neither the order of tags nor the space around them counts (`FilterAPI.buildSubscriptionData`, 4.5-5.5.0).
 fn normal(expression: &str) -> String {
     let tags: BTreeSet<&str> = expression.split("||").map(str::trim).filter(|it| !it.is_empty()).collect();
@@ -122,6 +139,18 @@ mod tests {
         let twins = group(&[["a", "T", "*"], ["b", "T", "*"], ["a", "T", "*"]]);
         assert_eq!(twins.twins(), Some("a (app:1, app:3)".into()));
         assert_eq!(Readers { broadcasts: true, ..twins }.twins(), None);
+    }
+
+    #[test]
+    fn one_id_is_in_doubt_until_the_broker_would_have_dropped_a_dead_connection() {
+        let (twins, mut it) = (group(&[["a", "T", "*"]; 2]), Duplicates::default());
+        let single = group(&[["a", "T", "*"]]);
+        let looks = [(0, &twins), (130, &twins), (140, &single), (200, &twins), (340, &twins), (350, &twins)];
+        let doubts = looks.map(|(second, readers)| {
+            it.see(readers, Timestamp(1000 * second));
+            it.are_in_doubt(Timestamp(1000 * second))
+        });
+        assert_eq!(doubts, [true, true, false, true, true, false]);
     }
 
     #[test]
