@@ -2,9 +2,9 @@
 
 use crate::{
     lab::Lab,
-    real::{LONG, made, root, until},
+    real::{LONG, made, root, signal, until},
 };
-use rustix::process::{Pid, Signal, kill_process};
+use rustix::process::Signal;
 use std::{
     fs,
     process::{Child, Command, Stdio},
@@ -31,7 +31,7 @@ impl Application {
 
     /// Leaves its connections open and silent, as a lost machine would.
     pub fn freeze(&self) {
-        kill_process(Pid::from_child(&self.0), Signal::STOP).unwrap();
+        signal(self.0.id(), Signal::STOP);
     }
 
     /// Returns the rest of each line that begins so.
