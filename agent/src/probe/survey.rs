@@ -106,7 +106,7 @@ impl Survey {
 
     /// Returns whether a group's members are still to be asked or counted.
     pub fn has_questions(&self) -> bool {
-        self.groups.values().any(|it| it.is_unsettled || it.duplicates.are_in_doubt(clock::now()))
+        self.groups.values().any(|it| it.is_unsettled || it.duplicates.are_in_doubt())
     }
 
     /// Takes the brokers of the other groups.
@@ -207,7 +207,7 @@ impl Survey {
         memory.position = position;
         memory.has_flaw = backlogs.iter().any(|it| it.subscribers.is_some() || it.twins.is_some());
         memory.duplicates.see(readers, clock::now());
-        if self.is_gentle && memory.duplicates.are_in_doubt(clock::now()) {
+        if self.is_gentle && memory.duplicates.are_in_doubt() {
             backlogs.iter_mut().for_each(|it| it.twins = None);
         }
         reading.queues.sort_by_key(|it| it.read_until);

@@ -86,16 +86,19 @@ impl Readers {
 
 /// Since when a group has had members with one id. A client that has reconnected looks the same for a while.
 #[derive(Debug, Clone, Copy, Default)]
-pub struct Duplicates(Option<Timestamp>);
+pub struct Duplicates {
+    since: Option<Timestamp>,
+    seen_at: Timestamp,
+}
 
 impl Duplicates {
     pub fn see(&mut self, readers: &Readers, now: Timestamp) {
-        self.0 = readers.twins().map(|_| self.0.unwrap_or(now));
+        *self = Self { since: readers.twins().map(|_| self.since.unwrap_or(now)), seen_at: now };
     }
 
-    /// Returns whether they may still be dead connections of a single client.
-    pub fn are_in_doubt(self, now: Timestamp) -> bool {
-        self.0.is_some_and(|since| now.since(since) < LEFTOVER)
+    /// Returns whether they may be dead connections of a single client. Only a later look ends the doubt.
+    pub fn are_in_doubt(self) -> bool {
+        self.since.is_some_and(|since| self.seen_at.since(since) < LEFTOVER)
     }
 }
 
@@ -148,7 +151,7 @@ mod tests {
         let looks = [(0, &twins), (130, &twins), (140, &single), (200, &twins), (340, &twins), (350, &twins)];
         let doubts = looks.map(|(second, readers)| {
             it.see(readers, Timestamp(1000 * second));
-            it.are_in_doubt(Timestamp(1000 * second))
+            it.are_in_doubt()
         });
         assert_eq!(doubts, [true, true, false, true, true, false]);
     }
