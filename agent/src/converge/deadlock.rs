@@ -67,26 +67,32 @@ impl DeadlockWatch {
             |it: &Partner| hosts.get(&it.host).and_then(Fact::known).is_some_and(|it| it.config.hands_off.is_some());
         let others = expected.others().into_iter().filter(|it| answers(it) && !has_hands_off(it));
         let others = Vec::from_iter(others.map(|it| (it.address, it.client_address)));
+        let mut outcome = Ok(());
         for (address, member) in iter::once((instance.address, expected.client_address)).chain(others) {
             if self.announcements.contains(&(member, epoch)) {
                 continue;
             }
             let broker = Broker::new(&jvm.client, address.to_string(), TIMEOUT);
-            let (listed, leads) = broker.epochs().await?;
-            if leads || listed.last().is_none_or(|it| it.epoch != epoch) {
-                continue;
-            }
-            // The probe may have asked the controllers just before an ordinary election.
-            let leader = Controller::leader(&jvm.client, &goal.desired.controllers, TIMEOUT).await;
-            let state = leader.map_err(anyhow::Error::msg)?.sync_state(expected.group.as_str()).await?;
-            let master = state.master().filter(|it| it.broker_address != member.to_string());
-            if let Some(master) = master.filter(|_| state.master_epoch < Some(epoch)) {
-                broker.announce_epoch(epoch, master).await?;
-                info!(instance = %name, "{name}: {member} lists the uncounted epoch {epoch}, and restarts if it is elected");
-                self.announcements.insert((member, epoch));
-            }
+            let announcement = async {
+                let (listed, leads) = broker.epochs().await?;
+                if leads || listed.last().is_none_or(|it| it.epoch != epoch) {
+                    return anyhow::Ok(());
+                }
+                // The probe may have asked the controllers just before an ordinary election.
+                let leader = Controller::leader(&jvm.client, &goal.desired.controllers, TIMEOUT).await;
+                let state = leader.map_err(anyhow::Error::msg)?.sync_state(expected.group.as_str()).await?;
+                let master = state.master().filter(|it| it.broker_address != member.to_string());
+                if let Some(master) = master.filter(|_| state.master_epoch < Some(epoch)) {
+                    broker.announce_epoch(epoch, master).await?;
+                    info!(instance = %name, "{name}: {member} lists the uncounted epoch {epoch}, and restarts if it is elected");
+                    self.announcements.insert((member, epoch));
+                }
+                Ok(())
+            };
+            // A silent master is about to be replaced, so its slaves must still be told.
+            outcome = outcome.and(announcement.await);
         }
-        Ok(())
+        outcome
     }
 
     /// Finds a master that was elected before [`Self::announce_epoch`], also while no agent ran.
