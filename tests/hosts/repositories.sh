@@ -4,6 +4,8 @@
 set -euo pipefail
 cd "$(dirname "$0")/../.."
 export PACKAGES=$PWD/target/packages/signed
+# The tests' own program needs a newer libc than the old hosts have.
+[[ ${PACKAGE_PROFILE:-} != test ]] || export PACKAGE_PROFILE=dev
 GNUPGHOME=$(mktemp -d)
 export GNUPGHOME
 trap 'gpgconf --kill all; rm -rf "$GNUPGHOME"' EXIT
