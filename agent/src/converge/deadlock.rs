@@ -89,7 +89,7 @@ impl DeadlockWatch {
                 }
                 Ok(())
             };
-            // A silent master is about to be replaced, so its slaves must still be told.
+            // An election may be near when a request fails, so the other members are still told.
             outcome = outcome.and(announcement.await);
         }
         outcome
