@@ -195,7 +195,7 @@ java8:
 	@tests/setup.sh java8
 
 old-hosts: java8
-	@tests/setup.sh repositories
+	@tests/setup.sh static repositories
 	tests/hosts/roots.sh old
 	tests/hosts/repositories.sh
 
