@@ -46,7 +46,9 @@ fn send_all_kinds(lab: &Lab) -> Vec<String> {
     );
     lab.wait(broker.create_topic(&TopicConfig { order: true, ..TopicConfig::new("Ledger", 4) })).unwrap();
     lab.wait(broker.create_subscription_group(&SubscriptionGroup::new("Billing"))).unwrap();
-    lab.wait(broker.create_topic(&TopicConfig::new("%RETRY%Billing", 1))).unwrap();
+    // 5.x gives the flag to the retry topic of a group that reads any ordered topic.
+    let order = lab.version.starts_with('5');
+    lab.wait(broker.create_topic(&TopicConfig { order, ..TopicConfig::new("%RETRY%Billing", 1) })).unwrap();
     lab.create_topic("Orders");
     lab.warm_up("Orders");
     let mut readable = lab.send_with("Orders", "due", 2, "DELAY=1");

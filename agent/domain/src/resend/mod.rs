@@ -148,8 +148,9 @@ fn resend(record: &Record<'_>, master: &Destination, with_ordered: bool, now: Ti
         return Err(Obstacle::Retry);
     }
     let topic = master.topics.get(name).filter(|topic| topic.queues > 0).ok_or(Obstacle::NoTopic)?;
+    // 5.x marks the retry topic as ordered if the group reads any ordered topic (`ClientManageProcessor.heartBeat`).
     let has_left_its_queue = name.starts_with(RETRY) || name.starts_with(DEAD_LETTERS);
-    let is_ordered = topic.is_ordered || record.property("__SHARDINGKEY").is_some() && !has_left_its_queue;
+    let is_ordered = !has_left_its_queue && (topic.is_ordered || record.property("__SHARDINGKEY").is_some());
     if is_ordered && !with_ordered {
         return Err(Obstacle::Ordered);
     }
