@@ -32,17 +32,26 @@ pub struct Ledger {
     pub answer: Option<Result<(), String>>,
 }
 
+/// The bodies in set-aside files.
+#[derive(Default)]
+pub struct SetAside {
+    pub bodies: BTreeSet<String>,
+    /// The bodies of the retries among them.
+    pub retries: BTreeSet<String>,
+}
+
 /// What became of the acknowledged messages.
 #[derive(Default)]
 pub struct Verdict {
     acknowledged: usize,
-    /// Bodies that no master stores, even if the consumer got them before they were lost.
+    /// Bodies that no master stores, even if the consumer got them before they were lost, and retries that are only in a
+    /// set-aside file.
     pub lost: BTreeSet<String>,
     /// Bodies and retries that a master stores, and that the consumer did not get.
     pub skipped: BTreeSet<String>,
     /// The number of ordered messages that are only in a set-aside file. The agents do not send these again.
     kept_aside: usize,
-    /// The number of retries that no master stores. RocketMQ waits for no disk and no slave when it takes one.
+    /// The number of retries that are in no log and no file. RocketMQ waits for no disk and no slave when it takes one.
     pub lost_retries: usize,
     duplicates: usize,
     pub failed: BTreeMap<String, (usize, String)>,
@@ -108,7 +117,7 @@ impl Ledger {
     }
 
     /// Compares the events with an audit's lines, and with the bodies in set-aside files.
-    pub fn verdict(&self, audit: &str, set_aside: &BTreeSet<String>) -> Verdict {
+    pub fn verdict(&self, audit: &str, set_aside: &SetAside) -> Verdict {
         let (mut stored, mut retries) = (HashSet::new(), HashSet::new());
         for (topic, body) in audit.lines().filter_map(|line| line.split_once(' ')) {
             if topic.starts_with("%RETRY%") { &mut retries } else { &mut stored }.insert(body);
@@ -119,13 +128,14 @@ impl Ledger {
             match stored.contains(&**body) {
                 true if self.delivered.contains(body) => {}
                 true => drop(verdict.skipped.insert(body.clone())),
-                false if kind(body) == "ordered" && set_aside.contains(body) => verdict.kept_aside += 1,
+                false if kind(body) == "ordered" && set_aside.bodies.contains(body) => verdict.kept_aside += 1,
                 false => drop(verdict.lost.insert(body.clone())),
             }
         }
         for body in &self.to_retry {
             match retries.contains(&**body) {
                 true => drop(verdict.skipped.insert(format!("retry of {body}"))),
+                false if set_aside.retries.contains(body) => drop(verdict.lost.insert(format!("retry of {body}"))),
                 false => verdict.lost_retries += 1,
             }
         }

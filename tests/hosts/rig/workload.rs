@@ -3,7 +3,7 @@
 use crate::{
     commit_logs::GROUPS,
     lab::Lab,
-    ledger::{Ledger, Verdict},
+    ledger::{Ledger, SetAside, Verdict},
     members::member,
     real::{LONG, poll},
     vm::DATA,
@@ -144,7 +144,7 @@ impl Workload {
 
     fn audit(&mut self, lab: &Lab) -> Verdict {
         let stored = self.stored();
-        self.ledger().verdict(&stored, &set_aside(lab))
+        self.ledger().verdict(&stored, &read_set_aside(lab))
     }
 
     /// Returns a line with the topic and the body of each message that the masters store.
@@ -184,15 +184,22 @@ impl Drop for Workload {
 
 /// Returns the bodies in all files that members have set aside, as `rocketmq-agent store messages` prints them.
 pub fn set_aside(lab: &Lab) -> BTreeSet<String> {
-    let mut bodies = BTreeSet::new();
+    read_set_aside(lab).bodies
+}
+
+fn read_set_aside(lab: &Lab) -> SetAside {
+    let mut found = SetAside::default();
     for (vm, group) in lab.vms.iter().filter(|vm| vm.is_on()).flat_map(|vm| GROUPS.map(|group| (vm, group))) {
         let folder = format!("/{DATA}/{group}/set-aside");
         let names = fs::read_dir(vm.path(&folder)).into_iter().flatten().flatten().map(|file| file.file_name());
         for name in names.filter_map(|name| name.into_string().ok()).filter(|name| name.ends_with(".messages")) {
             let printed = vm.ok(&["rocketmq-agent", "messages", &format!("{folder}/{name}")]);
-            let messages = printed.lines().filter_map(|line| serde_json::from_str::<serde_json::Value>(line).ok());
-            bodies.extend(messages.filter_map(|message| message["body"].as_str().map(str::to_owned)));
+            for message in printed.lines().filter_map(|line| serde_json::from_str::<serde_json::Value>(line).ok()) {
+                let body = message["body"].as_str().map(str::to_owned);
+                found.retries.extend(body.clone().filter(|_| message["properties"]["RETRY_TOPIC"].is_string()));
+                found.bodies.extend(body);
+            }
         }
     }
-    bodies
+    found
 }
