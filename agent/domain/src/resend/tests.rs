@@ -111,6 +111,13 @@ fn a_retry_is_sent_although_its_group_also_reads_an_ordered_topic() {
 }
 
 #[test]
+fn a_dead_letter_is_sent_although_its_topic_has_the_order_flag() {
+    let mut master = master();
+    master.topics.insert("%DLQ%G".to_owned(), Topic { queues: 1, is_ordered: true });
+    assert_eq!(words(fate(&stored("%DLQ%G", 0, "", "x").record(), &master, false, STORED)), "%DLQ%G/0");
+}
+
+#[test]
 fn records_of_rocketmq_are_never_sent() {
     for topic in [ENDED_HALVES, "RMQ_SYS_TRACE_TOPIC", "rmq_sys_REVIVE_LOG_C", "OFFSET_MOVED_EVENT"] {
         assert_eq!(after(0, topic, 0, ""), "Skip", "{topic}");
