@@ -252,6 +252,8 @@ pub fn a_member_on_another_branch_can_be_promoted(lab: &mut Lab) {
     ok(lab.host(new), &format!("start {group}"));
     all_is_well(lab, clients);
     assert_eq!(lab.master_of(group), old);
+    let warnings = lab.instance(new, group).unwrap().warnings;
+    assert!(!warnings.iter().any(|it| it.what.contains("%RETRY%")), "retries were not sent again: {warnings:?}");
     all_logs_agree(lab);
 }
 
