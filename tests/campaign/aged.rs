@@ -23,6 +23,13 @@ fn a_retry_may_get_lost_only_in_a_fault() {
 }
 
 #[test]
+fn no_fault_excuses_a_retry_that_stays_in_a_set_aside_file() {
+    let with = |line| broken(&format!("2500 LATER c-sync-1\n2600 BEGIN power-loss vm1\n{line}"));
+    assert_eq!(with("900000 RETRY-ASIDE c-sync-1"), [RetriesArrive]);
+    assert_eq!(["900000 ASIDE c-sync-1", "9000 AGAIN c-sync-1\n900000 RETRY-ASIDE c-sync-1"].map(with), [[]; 2]);
+}
+
+#[test]
 fn one_group_does_not_hide_the_outage_of_another() {
     let lines = "1000 MEMBER vm2 10.0.0.2 broker-b 1\n5000 CALM\n100000 OK c-sync-1 broker-a\n200000 WHOLE";
     assert_eq!(broken(lines), [SendsReturn]);

@@ -19,7 +19,7 @@ use crate::{
         schedule::{Action, Step},
     },
     real::until,
-    workload::{STALLED, Workload, set_aside},
+    workload::{STALLED, Workload, read_set_aside},
 };
 use std::{
     collections::{BTreeMap, BTreeSet},
@@ -305,7 +305,9 @@ impl<'l> Run<'l> {
                 let halves = self.clients.halves();
                 ends.extend(halves.lines().filter_map(|it| Some(format!("{now} HALF {}\n", it.split_once(' ')?.1))));
             }
-            ends.extend(set_aside(self.lab).iter().map(|body| format!("{now} ASIDE {body}\n")));
+            let aside = read_set_aside(self.lab);
+            ends.extend(aside.bodies.iter().map(|body| format!("{now} ASIDE {body}\n")));
+            ends.extend(aside.retries.iter().map(|body| format!("{now} RETRY-ASIDE {body}\n")));
             ends.extend(self.groups.iter().map(|group| format!("{now} LOG {group} {}\n", self.compare(group))));
         }
         let logs = [self.lab.dir.join("events"), self.clients.path.clone(), ProxiedClients::log(self.lab)];

@@ -187,7 +187,7 @@ pub fn set_aside(lab: &Lab) -> BTreeSet<String> {
     read_set_aside(lab).bodies
 }
 
-fn read_set_aside(lab: &Lab) -> SetAside {
+pub fn read_set_aside(lab: &Lab) -> SetAside {
     let mut found = SetAside::default();
     for (vm, group) in lab.vms.iter().filter(|vm| vm.is_on()).flat_map(|vm| GROUPS.map(|group| (vm, group))) {
         let folder = format!("/{DATA}/{group}/set-aside");

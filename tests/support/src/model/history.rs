@@ -13,6 +13,7 @@
 //! | `EPOCHS HOST GROUP EPOCH:OFFSET…` | the broker itself lists these epochs, each with its start; none without controllers |
 //! | `LOG GROUP START [DIFFERENCE]` | at the end: where the master's log starts, and how the members' logs differ |
 //! | `STORED BODY`, `ASIDE BODY` | at the end: a master or a set-aside file has this message |
+//! | `RETRY-ASIDE BODY` | at the end: a set-aside file has a retry of this message |
 //! | `QUEUES DIFFERENCE` | at the end: an offset of a queue gives different messages on two members |
 //! | `RIGHTS DIFFERENCE` | a master admits a disabled user, or refuses another one |
 //! | `HALF BODY` | at the end: a master has the half message of this transaction |
@@ -137,6 +138,7 @@ pub struct History<'h> {
     /// `None` if the masters could not be read.
     pub stored: Option<HashSet<&'h str>>,
     pub aside: HashSet<&'h str>,
+    pub retries_aside: HashSet<&'h str>,
     pub halves: HashSet<&'h str>,
     pub end: Millis,
 }
@@ -207,6 +209,7 @@ impl<'h> History<'h> {
             "STORED" => drop(self.stored.get_or_insert_default().insert(rest)),
             "HALF" => drop(self.halves.insert(rest)),
             "ASIDE" => drop(self.aside.insert(rest)),
+            "RETRY-ASIDE" => drop(self.retries_aside.insert(rest)),
             "EPISODE" => self.episodes.push(Episode { from: at, to: at, ..Episode::default() }),
             _ => self.episodes.last_mut()?.add(at, event, rest)?,
         }

@@ -48,14 +48,16 @@ fn long_replay(history: &History) -> Option<Finding> {
 }
 
 /// RocketMQ waits for no disk and no slave when it takes a retry, so a fault may take one until its episode has ended.
+/// One in a set-aside file has survived, and the agent must resend it.
 fn lost_retry(history: &History, excuses: &mut Excuses) -> Option<Finding> {
     let meets_fault = |at: Millis| {
         let episodes = history.episodes.iter().filter(|it| at <= it.to);
         episodes.flat_map(|it| &it.spans).any(|it| it.action.is_fault() && it.from <= at + SAFE)
     };
     let overdue = history.retries.iter().filter_map(|(body, at)| Some(((*at)?, body)));
-    let (excused, lost): (Vec<_>, Vec<_>) =
-        overdue.filter(|(at, _)| at + NOTICED < history.end).partition(|(at, _)| meets_fault(*at));
+    let (excused, lost): (Vec<_>, Vec<_>) = overdue
+        .filter(|(at, _)| at + NOTICED < history.end)
+        .partition(|(at, body)| meets_fault(*at) && !history.retries_aside.contains(*body));
     excuses.add(Excuse::RetryMetFault, excused.len());
     let (at, body) = lost.into_iter().min()?;
     Some(Finding { rule: Rule::RetriesArrive, at, what: format!("the retry of {body} never came") })
