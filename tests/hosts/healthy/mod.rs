@@ -56,6 +56,7 @@ pub fn suites() -> Vec<Suite<Lab>> {
             lab: with_witness,
             claims: claims![Lab:
                 failover::init_sets_up_two_hosts_and_a_witness,
+                switchovers::a_topic_that_lived_for_a_moment_stays_away_after_an_election,
                 switchovers::an_election_repeats_no_acknowledged_pop_message,
                 deletions::a_repair_that_would_fail_sends_waits_for_a_person,
                 bring_up::stopping_the_hosts_leaves_no_abort_file,

@@ -15,7 +15,7 @@ use crate::{
 use rocketmq_agent::rocketmq::remoting::{
     Broker, OutgoingMessage, Perm, ResponseCode, TOOLS_CONSUMER_GROUP, TopicConfig,
 };
-use rocketmq_agent_domain::health::fence::Fence;
+use rocketmq_agent_domain::{health::fence::Fence, vocabulary::Check};
 use std::{
     fs,
     time::{Duration, Instant},
@@ -165,6 +165,23 @@ pub fn a_deleted_topic_stays_away_if_the_heir_must_fetch_the_last_message(lab: &
     assert!(!warnings.iter().any(|it| it.id == "tail-repaired"), "{warnings:?}");
     // The late stop can make its step overdue, but the heir must not keep the minute of a promotion.
     assert!(!screen.contains("accepts sends from"), "{screen}");
+}
+
+/// The slave's agent looks every 10 s. The first topic makes it compare queues at its second look, up to where the log
+/// ended at the first. The other topic comes and goes between these two.
+pub fn a_topic_that_lived_for_a_moment_stays_away_after_an_election(lab: &mut Lab) {
+    let heir = slave_host(lab);
+    until(LONG, "the queues were compared", || lab.instance(heir, GROUP).unwrap().checks.queues == Some(Check::Passed));
+    fill(lab, "Lasting", "kept", 1);
+    let began = Instant::now();
+    until(LONG, "the first look is over", || began.elapsed() >= Duration::from_secs(10));
+    fill(lab, "Brief", "old", 5);
+    lab.wait(master(lab, GROUP).delete_queues("Brief")).unwrap();
+    ok(&lab.vms[0], &format!("group switchover {GROUP} --yes"));
+    lab.until_ready();
+    assert_eq!(lab.master_of(GROUP), heir);
+    create(lab, GROUP, "Brief");
+    is_empty(lab, "Brief");
 }
 
 /// The first consumer ends without acknowledgements, so the broker hands its messages out again after a minute.

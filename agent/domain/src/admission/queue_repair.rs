@@ -13,14 +13,23 @@ const HASTE: u32 = 20;
 /// The pause before the same difference causes another restart.
 const RESTART_PAUSE: Duration = Duration::from_secs(3600);
 
+/// What a slave's agent sees at one look.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub struct Look {
+    /// It changes when the master deletes a topic.
+    pub stamp: u64,
+    /// Up to where the slave's queues had all messages, just after that stamp was read.
+    pub dispatched: u64,
+}
+
 /// What a slave's agent remembers of its comparisons with one master. Times are by a clock that never goes back.
 #[derive(Debug, Clone, Default)]
 pub struct Comparisons {
-    /// Up to where the slave's queues had all messages at the last look.
-    settled: Option<u64>,
+    /// The last look, while a comparison is due.
+    settled: Option<Look>,
     /// When the last comparison ended, and the pause after it.
     last: (Duration, Duration),
-    /// The master's stamp before it.
+    /// The master's stamp that it covered.
     stamp: u64,
     /// The queues that differed in it, and whether they were in doubt.
     suspects: BTreeSet<(String, u32, bool)>,
@@ -40,9 +49,11 @@ impl Comparisons {
         self.last.1 + 5 * PAUSE
     }
 
-    /// Returns up to where the queues are compared: what the slave had `dispatched` one look ago is on both members now.
-    pub fn end(&mut self, dispatched: Option<u64>) -> Option<u64> {
-        std::mem::replace(&mut self.settled, dispatched).min(dispatched)
+    /// Returns what a comparison covers: what the slave had dispatched one look ago is on both members now. The stamp is
+    /// as old, because all messages of a topic that was deleted since may lie behind that end.
+    pub fn scope(&mut self, look: Option<Look>) -> Option<Look> {
+        let (before, look) = std::mem::replace(&mut self.settled, look).zip(look)?;
+        Some(Look { stamp: before.stamp, dispatched: before.dispatched.min(look.dispatched) })
     }
 
     /// Takes in a comparison of so many queues, and returns the differences that the one before had too. Retention can
@@ -111,7 +122,18 @@ mod tests {
     #[test]
     fn only_what_was_dispatched_at_two_looks_is_compared() {
         let mut all = Comparisons::default();
-        assert_eq!([Some(5), Some(9), Some(7), None].map(|it| all.end(it)), [None, Some(5), Some(7), None]);
+        let looks = [Some(5), Some(9), Some(7), None].map(|it| it.map(|dispatched| Look { stamp: 0, dispatched }));
+        assert_eq!(looks.map(|it| all.scope(it).map(|it| it.dispatched)), [None, Some(5), Some(7), None]);
+    }
+
+    #[test]
+    fn a_deletion_between_two_looks_hastens_one_more_comparison() {
+        let mut all = Comparisons::default();
+        all.scope(Some(Look { stamp: 7, dispatched: 100 }));
+        let scope = all.scope(Some(Look { stamp: 8, dispatched: 900 }));
+        assert_eq!(scope, Some(Look { stamp: 7, dispatched: 100 }));
+        all.confirm(&[], 100, 7, Duration::ZERO);
+        assert!(all.is_due(8, SECOND * 10));
     }
 
     #[test]

@@ -18,7 +18,7 @@ use crate::{
 use rocketmq_agent_domain::{
     admission::{
         finding::QUEUES_DIFFER,
-        queue_repair::{Comparisons, deleted_topics, is_dormant, is_outdated, may_delete},
+        queue_repair::{Comparisons, Look, deleted_topics, is_dormant, is_outdated, may_delete},
         queues::{Difference, are_plain, warnings},
     },
     desired::{Instance, Partner},
@@ -105,10 +105,12 @@ impl Watch {
         if !self.comparisons.is_due(stamp, self.began.elapsed()) {
             return Ok(());
         }
-        let end = self.comparisons.end(self.dispatch.ask(&own, Some(jvm.pid)).await?);
-        let (Some(end), Some(store)) = (end, &instance.launch.store) else { return Ok(()) };
+        let look = self.dispatch.ask(&own, Some(jvm.pid)).await?.map(|dispatched| Look { stamp, dispatched });
+        let (Some(scope), Some(store)) = (self.comparisons.scope(look), &instance.launch.store) else { return Ok(()) };
         let log = LocalLog::new(store.commit_log.clone(), jvm.inputs.account);
-        let Some(mut found) = self.log.compare_queues(&log, &store.root, end).await? else { return Ok(()) };
+        let Some(mut found) = self.log.compare_queues(&log, &store.root, scope.dispatched).await? else {
+            return Ok(());
+        };
         let mut dropped = Vec::new();
         let master = Broker::new(&jvm.client, master.address.to_string(), TIMEOUT);
         for queues in deleted_topics(&found.differences) {
@@ -119,7 +121,7 @@ impl Watch {
             }
         }
         found.differences.retain(|it| !is_dormant(it, &found.tables));
-        let mut left = self.comparisons.confirm(&found.differences, found.queues, stamp, self.began.elapsed());
+        let mut left = self.comparisons.confirm(&found.differences, found.queues, scope.stamp, self.began.elapsed());
         left.retain(|it| !dropped.contains(&it.topic));
         let (note, shown) = (queues::note(&instance.launch), (jvm.pid, warnings(&left, jvm.name.as_str())));
         let misleads = found.differences.iter().any(|it| is_outdated(it) && !dropped.contains(&it.topic))
