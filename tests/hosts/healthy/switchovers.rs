@@ -171,6 +171,7 @@ pub fn a_deleted_topic_stays_away_if_the_heir_must_fetch_the_last_message(lab: &
 /// ended at the first. The other topic comes and goes between these two.
 pub fn a_topic_that_lived_for_a_moment_stays_away_after_an_election(lab: &mut Lab) {
     let heir = slave_host(lab);
+    fill(lab, "Compared", "kept", 1);
     until(LONG, "the queues were compared", || lab.instance(heir, GROUP).unwrap().checks.queues == Some(Check::Passed));
     fill(lab, "Lasting", "kept", 1);
     let began = Instant::now();
