@@ -56,6 +56,9 @@ pub(super) struct Ready {
 }
 
 const TIMEOUT: Duration = Duration::from_secs(3);
+/// Short of CPU, a young broker of 5.x needs seconds for its statistics. It goes on with a request that has timed out, so
+/// each further one would make it slower.
+const STATISTICS: Duration = Duration::from_secs(60);
 /// The pause between two questions.
 const PAUSE: Duration = Duration::from_millis(500);
 /// The pause between two checks whether the process is there.
@@ -136,7 +139,7 @@ impl Ready {
         }
         match self.broker {
             // This command does not have the secret key. A broker that asks for one is serving.
-            Some(_) => match Broker::new(client, self.address.to_string(), TIMEOUT).runtime_info().await {
+            Some(_) => match Broker::new(client, self.address.to_string(), STATISTICS).runtime_info().await {
                 Ok(_) => true,
                 Err(error) => error.unauthorized().is_some(),
             },
@@ -213,6 +216,24 @@ impl StatusLine {
 #[allow(clippy::unwrap_used, clippy::panic)]
 mod tests {
     use super::*;
+    use crate::rocketmq::remoting::scripted_peer::{ScriptedPeer, answer_to};
+    use clap::{Args, FromArgMatches};
+
+    #[tokio::test]
+    async fn a_broker_that_is_slow_with_its_statistics_answers() {
+        let peer = ScriptedPeer::start(|mut peer| async move {
+            while let Some(request) = peer.request().await {
+                sleep(TIMEOUT + PAUSE).await;
+                let mut answer = answer_to(&request);
+                answer.body = r#"{"table":{"brokerVersionDesc":"V5_5_0"}}"#.into();
+                peer.send(&answer).await;
+            }
+        })
+        .await;
+        let words = ["ready", "--broker", "broker-a", "--address", &peer.address, "--registered", &peer.address];
+        let matches = Ready::augment_args(clap::Command::new("ready")).get_matches_from(words);
+        assert!(Ready::from_arg_matches(&matches).unwrap().answers(&Client::new(TIMEOUT)).await);
+    }
 
     #[tokio::test]
     async fn it_ends_when_the_process_of_the_instance_has_ended() {
