@@ -151,6 +151,11 @@ pub fn of_copies() -> Vec<Suite<Lab>> {
             returns::what_an_old_master_acknowledges_behind_the_retention_is_delivered_again,
         ),
         suite!("old-copy", readme("5.5.0"), returns::a_master_from_a_copy_older_than_the_retention_advises_a_promotion),
-        suite!("late-agent", readme("5.5.0"), rewinds::an_agent_that_starts_late_replays_nothing_unasked),
+        suite!(
+            "late-agent",
+            readme("5.5.0"),
+            rewinds::an_agent_that_starts_late_replays_nothing_unasked,
+            rewinds::a_consumer_that_comes_from_the_old_master_after_a_long_partition_skips_nothing,
+        ),
     ]
 }

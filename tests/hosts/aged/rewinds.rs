@@ -1,12 +1,15 @@
-//! Tests that a rewind is bounded.
+//! Tests the rewinds that come late.
 
 use super::past::{GROUP, create, is_acknowledged, send};
 use crate::{
     lab::Lab,
     members::{member, never},
+    one_file::cut_off,
     operations::ok,
     real::{LONG, until},
+    vm::DATA,
 };
+use rocketmq_agent::rocketmq::remoting::Broker;
 use std::time::Duration;
 
 /// Longer than the time that a rewind may replay unasked.
@@ -34,4 +37,46 @@ pub fn an_agent_that_starts_late_replays_nothing_unasked(lab: &mut Lab) {
     println!("{}", ok(lab.host("vm1"), &format!("rewind {GROUP} --yes")));
     until(LONG, "the consumer is back at the fork", || offset() <= 10);
     lab.receive_all("Read", "Reader", &since);
+}
+
+/// Lets `Reader` read ten messages of a new topic, and cuts the hosts off from each other. Returns the master on `old`.
+fn split(lab: &Lab, topic: &str, [old, new]: [&str; 2]) -> Broker {
+    create(lab, GROUP, topic);
+    lab.receive_all(topic, "Reader", &send(lab, GROUP, topic, "shared", 10));
+    until(LONG, "the slave has the offset", || offset_on(lab, &member(lab, new, GROUP), topic) == Some(10));
+    let master = member(lab, old, GROUP);
+    cut_off(&lab.vms, true);
+    master
+}
+
+fn offset_on(lab: &Lab, broker: &Broker, topic: &str) -> Option<i64> {
+    lab.wait(broker.consumer_offsets()).ok()?.get(&format!("{topic}@Reader"))?.get(&0).copied()
+}
+
+/// Lets a master acknowledge twenty messages. Returns their bodies.
+fn branch(lab: &Lab, master: &Broker, topic: &str, prefix: &str) -> Vec<String> {
+    until(LONG, "the master takes sends", || is_acknowledged(lab, master, "Warm", "up".to_owned()));
+    let bodies = Vec::from_iter((0..20).map(|number| format!("{prefix}-{number}")));
+    bodies.iter().for_each(|body| assert!(is_acknowledged(lab, master, topic, body.clone()), "{body}"));
+    bodies
+}
+
+/// The consumer has read the old master's branch to offset 30, and asks the new master for that offset.
+pub fn a_consumer_that_comes_from_the_old_master_after_a_long_partition_skips_nothing(lab: &mut Lab) {
+    let old = split(lab, "Split", ["vm1", "vm2"]);
+    lab.promote("vm2", GROUP);
+    let new = member(lab, "vm2", GROUP);
+    branch(lab, &old, "Split", "old");
+    branch(lab, &new, "Split", "new");
+    never(SERVICE, "the consumer has read on the new master", || offset_on(lab, &new, "Split") > Some(10));
+    cut_off(&lab.vms, false);
+    lab.until_ready();
+    let order = lab.host("vm2").path(&format!("{DATA}/{GROUP}/notes/rewind.json"));
+    until(LONG, "the order is applied", || {
+        std::fs::read(&order)
+            .is_ok_and(|it| serde_json::from_slice::<serde_json::Value>(&it).unwrap()["is_applied"] == true)
+    });
+    let answer = lab.wait(new.pull("Reader", "Split", 0, 30, 1)).unwrap();
+    let next = answer.messages.first().map_or(answer.next_offset, |it| it.queue_offset);
+    assert_eq!(next, 10, "{:?}", answer.status);
 }

@@ -202,15 +202,19 @@ impl Rewind {
 
     /// Does the same for an order that is older than [`LONGEST_REPLAY`]. Only consumers that have not moved since the
     /// fork go back. The others have read on, or a person has moved them.
+    ///
+    /// An offset that is right is set too. Its consumer may come from a former master, with offsets of that branch.
     pub fn late_resets(&self, present: &Offsets, forks: &QueueForks) -> (Vec<Reset>, Option<HeldRewind>) {
         let mut resets = self.resets(present, forks);
-        resets.retain(|it| it.offset_in(present) > Some(it.offset));
+        let goes_back = |it: &Reset| it.offset_in(present) > Some(it.offset);
+        resets.retain(|it| goes_back(it) || !it.was_beyond);
         let mut held = HeldRewind { at: self.at, offsets: Offsets::new(), messages: 0 };
         // 4.x can only move all queues that a group reads of a topic.
-        let has_moved = |it: &&Reset| it.offset_in(present) != it.offset_in(&self.ceilings);
+        let has_moved = |it: &&Reset| goes_back(it) && it.offset_in(present) != it.offset_in(&self.ceilings);
         let moved = BTreeSet::from_iter(resets.iter().filter(has_moved).map(Reset::entry));
-        for reset in resets.extract_if(.., |it| moved.contains(&it.entry())).filter(|it| it.was_beyond) {
-            reset.enter(&mut held.offsets);
+        for reset in resets.extract_if(.., |it| moved.contains(&it.entry())) {
+            let fork = forks.get(&(reset.topic.clone(), reset.queue)).filter(|_| !reset.was_beyond);
+            Reset { offset: fork.copied().unwrap_or(reset.offset), ..reset }.enter(&mut held.offsets);
         }
         held.messages = held.resets(present).iter().map(|(_, replay)| replay).sum();
         (resets, Some(held).filter(|it| it.messages > 0))

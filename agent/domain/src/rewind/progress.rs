@@ -39,6 +39,10 @@ impl Progress {
         self.order == (order.fork, order.at) && (order.is_applied || !self.was_applied)
     }
 
+    fn note_precautions(&mut self, resets: Vec<Reset>, method: Method) {
+        self.precautions.extend(resets.into_iter().filter(|it| method == Method::AtNextPull && !it.was_beyond));
+    }
+
     /// Returns the present offsets that need a reset.
     fn due(&self, order: &Rewind, present: &Offsets) -> Offsets {
         let mut due = Offsets::new();
@@ -94,7 +98,7 @@ impl Pass<'_> {
             return self.end(progress, order, &next.ceilings);
         }
         if !order.is_applied {
-            progress.precautions.extend(resets.into_iter().filter(|it| method == Method::AtNextPull && !it.was_beyond));
+            progress.note_precautions(resets, method);
         }
         self.note_applied(progress, order, next)
     }
@@ -129,6 +133,7 @@ impl Pass<'_> {
         self.reset(progress, &resets, method, order.at)?;
         let mut next = Rewind { is_applied: true, ..Rewind::to(order.fork, order.at) };
         resets.iter().for_each(|it| it.enter(&mut next.ceilings));
+        progress.note_precautions(resets, method);
         self.note_applied(progress, order, next)
     }
 

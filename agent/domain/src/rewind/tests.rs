@@ -98,6 +98,17 @@ fn an_order_replays_at_most_five_minutes_unasked() {
     }
 }
 
+/// It has read from a former master until now, and comes over with offsets of that branch.
+#[test]
+fn a_late_order_sets_a_consumer_that_has_not_passed_the_fork_and_releases_it_if_it_stays_away() {
+    let mut master = Master { offsets: table("g", 40), ..Master::new() };
+    master.pass(301);
+    let is_set =
+        |it: &Request| matches!(it, Request::Reset { resets, .. } if resets.iter().map(|it| it.offset).eq([40]));
+    assert!(master.pass(301).iter().any(is_set));
+    assert!(master.pass(421).iter().any(|it| matches!(it, Request::ReleaseIdle(all) if all.len() == 1)));
+}
+
 #[test]
 fn a_group_that_appears_late_goes_back_once() {
     let mut master = Master::new();

@@ -102,7 +102,8 @@ impl World {
             Request::Note(Note::InheritedRewind(order)) => store.order(order),
             Request::Note(Note::RewindOfMaster(_, fork)) => {
                 self.by_agent(seeker)?;
-                self.unit_mut(other, name).store.order(Rewind::of_new_master(fork, clock));
+                let master = &mut self.unit_mut(other, name).store;
+                master.order(Rewind::of_new_master(fork, master.promoted_at.unwrap_or(clock)));
             }
         }
         Ok(Answer::Done)
