@@ -80,3 +80,11 @@ pub fn a_consumer_that_comes_from_the_old_master_after_a_long_partition_skips_no
     let next = answer.messages.first().map_or(answer.next_offset, |it| it.queue_offset);
     assert_eq!(next, 10, "{:?}", answer.status);
 }
+
+pub fn a_host_that_was_left_out_of_the_vote_is_told_how_to_vote_again(lab: &mut Lab) {
+    let names_it = || ok(lab.host("vm1"), "status").contains("rocketmq-agent apply --with vm1 -m votes");
+    until(LONG, "the status names the command", names_it);
+    println!("{}", ok(lab.host("vm1"), "apply --with vm1 -m votes --yes"));
+    lab.until_ready();
+    assert!(!names_it());
+}

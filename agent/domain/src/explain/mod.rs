@@ -106,7 +106,9 @@ pub fn cluster(report: &ClusterReport) -> Vec<Point> {
     }
     let plans = planned::Plans::of(report);
     points.retain(|point| !plans.explain(point));
-    points.extend(planned::masters_on_one_host(report).into_iter().chain(clocks::difference(report)));
+    points.extend(
+        [planned::masters_on_one_host, planned::sole_voter, clocks::difference].iter().filter_map(|it| it(report)),
+    );
     points.iter_mut().for_each(|point| promotion::complete(report, point));
     points.extend(report.operations().into_iter().map(|it| {
         let what = text!("operation {}: {}", "操作 {}：{}", it.name, it.waits.what).into();

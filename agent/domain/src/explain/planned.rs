@@ -97,3 +97,15 @@ pub fn masters_on_one_host(report: &ClusterReport) -> Option<Point> {
     let cause = finding::MASTERS_ON_ONE_HOST.with(&[("host", host)]);
     (is_settled && !spread(groups.collect()).is_empty()).then(|| Point::new(Weight::Notice, None, None, &cause, None))
 }
+
+/// Returns a warning if the loss of a master's host would take the only vote with it, which a promotion needs.
+pub fn sole_voter(report: &ClusterReport) -> Option<Point> {
+    let voters = &report.of_host(&report.seen_from)?.config.config_hosts;
+    let host = voters.first().filter(|_| voters.len() == 1 && report.ready && report.operations().is_empty())?;
+    let leads = |slave: &InstanceReport| {
+        report.instance(slave.instance.as_str(), host).is_some_and(|it| it.role == Role::Master)
+    };
+    let (other, _) = report.instances().find(|(_, it)| it.role == Role::Slave && leads(it))?;
+    let cause = finding::SOLE_VOTER.with(&[("host", host), ("other", other)]);
+    (!report.mode.is_elected()).then(|| Point::new(Weight::Notice, None, None, &cause, None))
+}

@@ -296,6 +296,10 @@ meanings! {
         "The master's slave does not answer." => "主节点的从节点没有回答。",
         "New messages exist only on the master." => "新消息只在主节点上。",
         "Bring the slave back: `rocketmq-agent explain` on its host shows why it is down." => "让从节点回来：在它的主机上 `rocketmq-agent explain` 会说明它为什么不在了。";
+    "sole-voter":
+        "One host alone votes on changes. The other one was left out while it was away, or is new." => "只有一台主机对变更投票。另一台主机在离开期间被排除了，或者是新加入的。",
+        "If the voting host fails, `group promote` and `host replace` are refused until it returns." => "如果投票的主机故障，在它恢复之前，`group promote` 和 `host replace` 都会被拒绝。",
+        "Run `rocketmq-agent apply --with HOST -m votes`." => "运行 `rocketmq-agent apply --with HOST -m votes`。";
     "starting":
         "The process has just started." => "进程刚刚启动。",
         "It does not serve yet." => "它还不能服务。",

@@ -46,6 +46,11 @@ findings! {
         "run `rocketmq-agent cluster rebalance`"
         => "所有主节点都在 {host} 上，它一旦故障就没有主节点接收消息",
         "运行 `rocketmq-agent cluster rebalance`";
+    SOLE_VOTER: "sole-voter",
+        "only {host} votes on changes, so no slave can be promoted if it fails",
+        "run `rocketmq-agent apply --with {other} -m votes`. If the file has `[sync] hosts`, that list must name {other}"
+        => "只有 {host} 对变更投票，它一旦故障就无法提升任何从节点",
+        "运行 `rocketmq-agent apply --with {other} -m votes`。如果文件里有 `[sync] hosts`，其中必须列出 {other}";
     OTHER_PLACEMENT: "other-placement",
         "{host} places the brokers differently‹ than {own}›",
         "pin the groups with [[group]] hosts in cluster.toml"

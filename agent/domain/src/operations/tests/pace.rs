@@ -125,6 +125,18 @@ fn all_masters_on_one_host_is_a_warning_that_names_the_command() {
 }
 
 #[test]
+fn a_sole_voter_is_a_warning_that_names_the_other_host() {
+    let advice = [&["vm1", "vm2"][..], &["vm2"]].map(|voters| {
+        let mut scene = Scene::at_rest(FILE, World::new(2));
+        for report in scene.hosts.iter_mut().map(|it| it.report.as_mut().unwrap()) {
+            (report.ready, report.config.config_hosts) = (true, voters.iter().map(|it| it.parse().unwrap()).collect());
+        }
+        explain::planned::sole_voter(&scene.report()).map(|it| it.next[0].contains("apply --with vm1"))
+    });
+    assert_eq!(advice, [None, Some(true)]);
+}
+
+#[test]
 fn an_adoption_numbers_the_instance_that_restarts() {
     let mut scene = Scene::new(Aim::Adopt, Edit::Nothing);
     let all = scene.hosts.iter_mut().flat_map(|it| &mut it.report.as_mut().unwrap().instances);
