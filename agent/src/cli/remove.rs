@@ -10,11 +10,13 @@ use crate::{
     host::{accounts, procfs},
     lifecycle::control::Leave,
     maintenance::remove::{self, AgentState, Known, Remains},
+    replicas::rival,
     supervise::{self, systemd},
 };
 use anyhow::{Context, bail};
 use rocketmq_agent_domain::{
-    health::report::HostReport,
+    health::report::{HostReport, in_words},
+    language::Text,
     operations::removal::objections,
     vocabulary::{Fact, HostName, InstanceName, Size},
 };
@@ -168,7 +170,8 @@ impl Remove {
     async fn judge_removal(&self, settings: &Settings, found: &Found) -> anyhow::Result<()> {
         let Some(inventory) = &found.inventory else { return Ok(()) };
         let others = others(settings, inventory).await?;
-        let objections = objections(&inventory.desired, &found.running, &others, self.delete_data.is_some());
+        let mut objections = objections(&inventory.desired, &found.running, &others, self.delete_data.is_some());
+        objections.extend(self.rivals(settings, inventory, &found.running).await?);
         if objections.is_empty() {
             return Ok(());
         }
@@ -189,6 +192,31 @@ impl Remove {
             )),
         }
         Ok(())
+    }
+
+    /// Returns the warnings of the replaced brokers that were rivals. Nobody else can tell of them.
+    async fn rivals(
+        &self,
+        settings: &Settings,
+        inventory: &Inventory,
+        running: &BTreeSet<InstanceName>,
+    ) -> anyhow::Result<Vec<Text>> {
+        let mut all = Vec::new();
+        for launch in inventory.desired.instances.iter().map(|it| &it.launch) {
+            let Some(entry) = rival::replacement(&settings.state_dir, inventory, launch) else { continue };
+            let name = &launch.instance;
+            if !self.dry_run
+                && !running.contains(name)
+                && let Err(why) = rival::compare(&entry, launch, accounts::run_as(settings.embedded.run_as)?).await
+            {
+                say(text!(
+                    "{name} was not compared with its group's master: {why:#}",
+                    "{name} 没有与所在组的主节点比较：{why:#}"
+                ));
+            }
+            all.extend(rival::warning(launch).map(|it| text!("{name}: {}", "{name}：{}", in_words(&it))));
+        }
+        Ok(all)
     }
 
     fn announce(&self, settings: &Settings, found: &Found, remains: &Remains) {

@@ -7,6 +7,7 @@ use crate::{
     config::{inventory::Inventory, settings::Settings},
     converge::consumers::resets,
     host::clock,
+    replicas::rival,
     rocketmq::unread,
     store::rewind,
 };
@@ -45,8 +46,8 @@ impl Rewind {
 
     pub(super) async fn run(self, settings: Settings) -> anyhow::Result<ExitCode> {
         let (name, inventory) = (&self.instance, Inventory::applied(&settings)?);
-        let found = inventory.as_ref().and_then(|all| Some((&all.cluster, all.desired.instance(name)?)));
-        let (cluster, instance) =
+        let found = inventory.as_ref().and_then(|all| Some((all, all.desired.instance(name)?)));
+        let (inventory, instance) =
             found.with_context(|| text!("this host has no instance {name}", "这台主机没有实例 {name}"))?;
         if self.timers {
             return self.confirm_clock(&settings, &instance.launch);
@@ -65,7 +66,10 @@ impl Rewind {
             ))?;
             return Ok(exit_code::code(exit_code::OK));
         };
-        let master = unread::master(&broker.group, &cluster.topology, &cluster.placement).await?;
+        let master = match rival::replacement(&settings.state_dir, inventory, &instance.launch) {
+            Some(entry) => rival::master(&entry, &broker.group).await?,
+            None => unread::master(&broker.group, &inventory.cluster.topology, &inventory.cluster.placement).await?,
+        };
         let (all, time) = (held.resets(&master.consumer_offsets().await?), clock::in_words(held.at));
         for queues in all.chunk_by(|one, other| one.0.entry() == other.0.entry()) {
             let (group, topic, count) =

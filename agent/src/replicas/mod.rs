@@ -4,6 +4,8 @@
 
 pub mod resend;
 
+pub mod rival;
+
 pub mod scrub;
 
 pub mod admission;

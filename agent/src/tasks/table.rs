@@ -116,6 +116,8 @@ jobs! {
     SCRUB: "scrub", Safeguard, Pause, 5_000..=60_000;
     /// Sends set-aside messages again.
     RESEND: "resend", Safeguard, Pause, 1_000..=5_000;
+    /// Finds out whether the brokers of a replaced host have served beside their successors.
+    RIVALS: "rivals", Safeguard, Continue, 2_000..=30_000;
     /// Gives an elected master the topics that only the one before it had.
     FORMER_MASTERS: "former-masters", Safeguard, Pause, 1_000..=4_000;
     /// Takes the brokers of a lost host out of the routes.

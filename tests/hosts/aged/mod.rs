@@ -157,6 +157,7 @@ pub fn of_copies() -> Vec<Suite<Lab>> {
             rewinds::an_agent_that_starts_late_replays_nothing_unasked,
             rewinds::a_consumer_that_comes_from_the_old_master_after_a_long_partition_skips_nothing,
             rewinds::a_host_that_was_left_out_of_the_vote_is_told_how_to_vote_again,
+            rewinds::a_replaced_host_that_went_on_serving_names_the_command_for_skipped_messages
         ),
     ]
 }

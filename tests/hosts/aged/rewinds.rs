@@ -6,8 +6,8 @@ use crate::{
     members::{member, never},
     one_file::cut_off,
     operations::ok,
-    real::{LONG, until},
-    vm::DATA,
+    real::{LONG, poll, until},
+    vm::{self, DATA},
 };
 use rocketmq_agent::rocketmq::remoting::Broker;
 use std::time::Duration;
@@ -87,4 +87,35 @@ pub fn a_host_that_was_left_out_of_the_vote_is_told_how_to_vote_again(lab: &mut 
     println!("{}", ok(lab.host("vm1"), "apply --with vm1 -m votes --yes"));
     lab.until_ready();
     assert!(!names_it());
+}
+
+/// vm2 has both masters. The consumer reads its branch to offset 30, and commits that on the new master.
+pub fn a_replaced_host_that_went_on_serving_names_the_command_for_skipped_messages(lab: &mut Lab) {
+    let old = split(lab, "Rival", ["vm1", "vm2"]);
+    let replace =
+        ["rocketmq-agent", "host", "replace", "vm2", "vm3", "--address", "10.77.0.3", "--yes", "--accept-loss"];
+    poll(LONG, "vm2 is replaced", || {
+        let said = lab.host("vm1").exec(&replace);
+        if said.status.success() { Ok(()) } else { Err(vm::text(&said)) }
+    });
+    let new = member(lab, "vm1", GROUP);
+    branch(lab, &old, "Rival", "old");
+    let skipped = branch(lab, &new, "Rival", "new");
+    let order = lab.host("vm1").path(&format!("{DATA}/{GROUP}/notes/rewind.json"));
+    until(LONG, "the rewind of the promotion has ended", || !order.exists());
+    lab.wait(new.set_offset("Reader", "Rival", 0, 30)).unwrap();
+    cut_off(&lab.vms, false);
+
+    let (vm2, advice) = (lab.host("vm2"), format!("rocketmq-agent store rewind {GROUP}"));
+    let status = poll(LONG, "vm2 says what to type", || {
+        let said = vm::text(&vm2.exec(&["rocketmq-agent", "status"]));
+        if said.contains(&advice) { Ok(said) } else { Err(said) }
+    });
+    println!("{status}");
+    let refused = vm2.exec(&["rocketmq-agent", "host", "teardown"]);
+    assert!(!refused.status.success() && vm::text(&refused).contains(&advice), "{}", vm::text(&refused));
+    let said = ok(vm2, &format!("store rewind {GROUP} --yes"));
+    assert!(said.contains("Reader has passed 20 messages of Rival"), "{said}");
+    lab.receive_all("Rival", "Reader", &skipped);
+    println!("{}", ok(vm2, "host teardown"));
 }

@@ -6,7 +6,7 @@ use crate::{
     one_file::{FILE, SECRET, apply, apply_with, generation, share_a_secret, until_works_from},
     power::RATE,
     real::{DATA_KEY, LONG, Sender, poll, until, zip},
-    vm::{self, DATA},
+    vm::{self, DATA, Vm},
 };
 use rocketmq_agent_domain::{health::finding::SENDS_HELD, vocabulary::Role};
 use std::{
@@ -85,9 +85,18 @@ pub fn a_replaced_host_that_returns_starts_no_second_master(lab: &mut Lab) {
         let states = BROKERS.map(state);
         if states.iter().all(|state| state == "inactive disabled") { Ok(()) } else { Err(states.join(", ")) }
     });
+    was_no_rival(old);
     old.power_off();
     lab.until_ready();
     assert_eq!(lab.master_of("broker-b"), "vm1");
+}
+
+fn was_no_rival(old: &Vm) {
+    for group in GROUPS {
+        let has = |note: &str| old.path(&format!("{DATA}/{group}/notes/{note}.json")).exists();
+        until(LONG, "its log is compared with the master's", || has("compared"));
+        assert!(!has("rewind-held"), "{group}");
+    }
 }
 
 /// The undo procedure in docs/operate/replace.md: the replaced host returns with its old stores.
@@ -103,6 +112,7 @@ pub fn a_running_host_hands_its_place_to_an_earlier_one_and_no_message_is_lost(l
         let running = GROUPS.map(|group| old.property(&format!("rocketmq-{group}"), "MainPID"));
         if running == ["0", "0"] { Ok(()) } else { Err(running.join(", ")) }
     });
+    was_no_rival(old);
     lab.lose("vm1");
     lab.is_back("vm2");
     lab.until_ready();

@@ -8,6 +8,11 @@ findings! {
         "run `rocketmq-agent host teardown` to take this host out of service; its messages are kept"
         => "按集群文件第 {generation} 代，{instance} 由 {successor} 提供服务：它不会在这里启动",
         "`rocketmq-agent host teardown` 让这台主机退出服务，并保留它的消息";
+    RIVAL: "served-after-replacement" [Risk, Alarm],
+        "it went on serving while it was cut off from its group: consumers that read from it can skip messages on the present master, and only this host has its last messages",
+        "run `rocketmq-agent store rewind {instance}` on this host to move them back, or add `--dismiss` to leave them. Keep this host's data"
+        => "它与所在的组断开后仍在服务：从它读取过的消费者可能跳过现任主节点上的消息，而它最后的消息只在这台主机上",
+        "在这台主机上运行 `rocketmq-agent store rewind {instance}` 回退它们的消费进度，或加上 `--dismiss` 保持不变。请保留这台主机的数据";
     WAITS_FOR_MAJORITY: "waits-for-majority",
         "another host may have taken over its place: a majority of the config hosts must confirm that none has ({needed} more needed, no answer from {silent})",
         "start the agents on those hosts. If no other host runs {instance}: `rocketmq-agent start {instance} --admit`"

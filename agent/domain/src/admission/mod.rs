@@ -14,6 +14,7 @@ pub mod outdated_topics;
 pub mod queue_repair;
 pub mod queues;
 pub mod rewind;
+pub mod rival;
 pub mod room;
 pub mod running;
 pub mod seat;

@@ -263,6 +263,7 @@ impl World {
             }
             unit.is_starting = unit.process.is_none() && !unit.is_held && !unit.is_retired;
         }
+        desired.instances.iter().for_each(|it| self.compare_rival(at, it.launch.instance.as_str()));
         let instances = desired.instances.iter().map(|instance| self.converge(at, instance)).collect();
         self.publish(at, instances);
     }

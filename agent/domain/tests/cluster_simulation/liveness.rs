@@ -131,7 +131,7 @@ impl World {
             && placement.group_names().into_iter().all(group_is_whole)
     }
 
-    /// Ends all faults. Clocks stay where they have stepped to. Hosts that have left the cluster are switched off.
+    /// Ends all faults. Clocks stay where they have stepped to. Hosts that have left the cluster are torn down.
     fn repair(&mut self) {
         (self.broken_release, self.clients.is_consumer_paused) = (None, false);
         self.unreadable = None;
@@ -140,10 +140,11 @@ impl World {
         for at in 0..self.hosts.len() {
             let host = &mut self.hosts[at];
             host.is_cut_off = false;
+            let has_agent = host.has_agent;
             match (members.contains(&at), host.is_on) {
                 (true, false) => self.boot(at),
-                (true, true) if !host.has_agent => self.start_agent(at),
-                (false, true) => self.switch_off(at, true),
+                (true, true) if !has_agent => self.start_agent(at),
+                (false, true) if self.tear_down(at) => self.switch_off(at, true),
                 _ => {}
             }
         }
@@ -169,7 +170,11 @@ impl World {
         let end = self.now + RECOVERY;
         self.trace.push("faults stop".to_owned());
         self.repair();
-        while !self.run_until(LOOK, Self::is_whole)? {
+        let is_left_over = |world: &Self| {
+            let mut hosts = world.hosts.iter().enumerate();
+            hosts.any(|(at, it)| it.is_on && it.is_given_up && !world.members().contains(&at))
+        };
+        while !self.run_until(LOOK, |world| world.is_whole() && !is_left_over(world))? {
             if self.now >= end {
                 return Err(self.stuck("the cluster does not become whole"));
             }

@@ -19,6 +19,7 @@ mod requests;
 mod retention;
 mod rewind;
 mod rewind_faults;
+mod rivals;
 mod rollbacks;
 mod schedule;
 mod second_faults;
@@ -38,8 +39,8 @@ const LONG_RUN: u64 = 5_000;
 
 /// Seeds with sequences that the first ones lack. After a change of the schedules, `make mutants` shows which are lost.
 const RARE: &[u64] = &[
-    278, 771, 981, 1067, 1218, 1751, 3060, 4679, 9510, 10916, 10931, 11220, 16698, 19302, 20136, 21150, 23663, 25230,
-    25377, 25941, 29399, 29723, 36765, 37436, 40773, 57751,
+    278, 771, 981, 1067, 1218, 1751, 3060, 4679, 6177, 9510, 10916, 10931, 11220, 16698, 19302, 20136, 21150, 23663,
+    25230, 25377, 25941, 29399, 29723, 36765, 37436, 40773, 57751,
 ];
 const RARE_UNDER_RETENTION: &[u64] = &[1182, 1436, 3546, 8841, 12558, 14802, 17135, 17817];
 

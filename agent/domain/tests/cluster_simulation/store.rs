@@ -78,6 +78,8 @@ pub struct Store {
     pub taken: Option<FenceNote>,
     pub rewind: Option<Rewind>,
     pub held_rewind: Option<HeldRewind>,
+    /// `ran_until` when the store of a replaced host was compared with its master's.
+    pub compared: Option<Option<Timestamp>>,
     /// Where each elected master began, and the agent's note of the last one that needs no rewind.
     pub epochs: Vec<Epoch>,
     pub noted_epoch: Option<Epoch>,

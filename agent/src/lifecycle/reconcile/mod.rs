@@ -36,11 +36,12 @@ use crate::{
     lifecycle::adoption::Adoptions,
     monitoring::events::{Events, Trends},
     probe::{Pids, Services, clients::Clients},
-    replicas::admission::Admission,
+    replicas::{admission::Admission, rival::Rivals},
     supervise::{Supervisor, restarts::Restarts},
+    tasks::{self, table},
 };
 use rocketmq_agent_domain::{
-    desired::Desired,
+    desired::{Desired, launch::Launch},
     health::{
         self,
         report::{HostReport, OperationReport},
@@ -105,6 +106,8 @@ pub struct Reconciler<S> {
     pub hangs: Hangs,
     pub updates: Updates,
     adoptions: Adoptions,
+    /// The replaced brokers that have stopped.
+    retired: watch::Sender<Vec<Launch>>,
     state_dir: PathBuf,
     /// How far consumers are behind.
     pub clients: watch::Receiver<Clients>,
@@ -118,7 +121,10 @@ impl<S: Supervisor> Reconciler<S> {
         events: Events,
         (clients, peers): (watch::Receiver<Clients>, Arc<Peers>),
     ) -> Self {
+        let (retired, stopped) = watch::channel(Vec::new());
+        tasks::spawn(table::RIVALS, Rivals { stopped, state_dir: settings.state_dir.clone(), account });
         Self {
+            retired,
             supervisor,
             installer: Installer::default(),
             account,
@@ -149,6 +155,7 @@ impl<S: Supervisor> Reconciler<S> {
         if may_write && goal.waits.is_none() {
             self.stop_superseded(goal, &processes).await;
         }
+        let rivals = self.find_rivals(goal, &replaced, &processes);
         let quarantine = self.stop_clone(&processes).await;
         let has_master = self.channels.has_master.borrow_and_update().clone();
         let fences = self.fences(&goal.desired, &processes);
@@ -164,6 +171,7 @@ impl<S: Supervisor> Reconciler<S> {
             plan.steps.clear();
             plan.blocked.push(Blocked { instance: None, cause: cause.clone() });
         }
+        plan.blocked.extend(rivals);
         if may_write && goal.waits.is_none() {
             self.guard_downgrades(goal, &observed, &mut plan).await;
         }

@@ -9,6 +9,7 @@
 
 use super::{Goal, Processes, Reconciler};
 use crate::{
+    replicas::rival,
     store::mark,
     supervise::{Supervisor, sockets::Sockets},
 };
@@ -16,6 +17,7 @@ use rocketmq_agent_domain::{
     admission::seat,
     desired::Instance,
     observed::process::ProcessState,
+    plan::Blocked,
     vocabulary::{Cause, Fact, InstanceName, Role},
 };
 use std::{
@@ -59,6 +61,25 @@ impl<S: Supervisor> Reconciler<S> {
             self.supervisor.retire(name).await.unwrap_or_else(|error| failed(error.into()));
             self.supervisor.stop(name).await.unwrap_or_else(|error| failed(error.into()));
         }
+    }
+
+    /// Has the replaced brokers compared once they have stopped. Returns the warnings of those that were rivals.
+    pub(super) fn find_rivals(
+        &self,
+        goal: &Goal,
+        replaced: &BTreeMap<InstanceName, Cause>,
+        processes: &Processes,
+    ) -> Vec<Blocked> {
+        let is_stopped =
+            |name: &&InstanceName| matches!(processes.get(*name), Some(Fact::Known(ProcessState::Stopped { .. })));
+        let stopped = replaced.keys().filter(is_stopped).filter_map(|name| goal.desired.instance(name));
+        let stopped = Vec::from_iter(stopped.map(|it| it.launch.clone()));
+        let warnings = stopped
+            .iter()
+            .filter_map(|it| Some(Blocked { cause: rival::warning(it)?, instance: Some(it.instance.clone()) }))
+            .collect();
+        self.retired.send_if_modified(|before| std::mem::replace(before, stopped) != *before);
+        warnings
     }
 
     /// Stops the brokers that run on a store of an earlier timeline than their group's. Stopped ones lose their permit.

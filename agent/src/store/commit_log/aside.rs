@@ -13,9 +13,11 @@ use rocketmq_agent_domain::{
     vocabulary::Timestamp,
 };
 use std::{
+    collections::BTreeSet,
     io::{self, Write},
     ops::Range,
     path::PathBuf,
+    sync::Arc,
 };
 
 /// Bytes to read at once, plus at most one message.
@@ -132,6 +134,33 @@ impl LocalLog {
                 }
             }
             Ok(first_later(files, at, time)?.map(|it| it.offset))
+        })
+        .await
+    }
+
+    /// Returns the first message of some queues that begins in a range, and its end. `boundary` is one before the range.
+    ///
+    /// # Errors
+    /// The log cannot be read.
+    pub async fn first_of(
+        &self,
+        queues: Arc<BTreeSet<(String, u32)>>,
+        boundary: u64,
+        range: Range<u64>,
+    ) -> Result<Option<(StoredMessage, u64)>, LogError> {
+        self.with(move |files| {
+            let mut at = files.start_of(range.start).unwrap_or_default().max(boundary);
+            while at < range.end {
+                let (entries, next) = read(files, at..range.end)?;
+                let within = entries.iter().filter(|it| it.offset >= range.start);
+                let mut messages =
+                    within.filter_map(|it| Some((StoredMessage::read(&mut it.bytes.clone())?, it.end())));
+                if let Some(first) = messages.find(|(it, _)| queues.contains(&(it.topic.clone(), it.queue_id))) {
+                    return Ok(Some(first));
+                }
+                at = next;
+            }
+            Ok(None)
         })
         .await
     }

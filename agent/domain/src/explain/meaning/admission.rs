@@ -92,6 +92,10 @@ meanings! {
         "A broker or a NameServer shows that the group has another master, and no agent says which one is right." => "某个 broker 或 NameServer 表明这个组另有主节点，而没有 agent 说明哪一个是对的。",
         "Two masters would split the messages of the group between them." => "两个主节点会把组的消息分开。",
         "Start the agent on the other master's host. A NameServer forgets a master that is gone within two minutes." => "启动另一个主节点所在主机上的 agent。NameServer 会在两分钟内忘记已经消失的主节点。";
+    "served-after-replacement":
+        "A broker of a replaced host has messages that its group's master lacks, and it ran on after its last copied message." => "被替换主机上的 broker 有现任主节点所没有的消息，而且在最后一条已复制的消息之后仍在运行。",
+        "Consumers that read these messages hold offsets that are too high for the present master, and skip its messages." => "读过这些消息的消费者，其位点对现任主节点来说过高，因此会跳过它的消息。",
+        "Run `rocketmq-agent store rewind INSTANCE` on the replaced host before the skipped messages expire. Keep that host's data." => "在被跳过的消息过期之前，在被替换的主机上运行 `rocketmq-agent store rewind INSTANCE`。请保留那台主机的数据。";
     "slave-cut":
         "A slave's log ends in an incomplete message. The slave restarts to cut it off." => "从节点的末尾不是完整的消息，正在重启它以截掉这部分。",
         "Its master waits for this, because the slave would otherwise acknowledge more than the master sent." => "它的主节点在等待，否则从节点会确认比主节点发送的更多。",
