@@ -106,9 +106,7 @@ pub fn cluster(report: &ClusterReport) -> Vec<Point> {
     }
     let plans = planned::Plans::of(report);
     points.retain(|point| !plans.explain(point));
-    points.extend(
-        [planned::masters_on_one_host, planned::sole_voter, clocks::difference].iter().filter_map(|it| it(report)),
-    );
+    points.extend(notices(report));
     points.iter_mut().for_each(|point| promotion::complete(report, point));
     points.extend(report.operations().into_iter().map(|it| {
         let what = text!("operation {}: {}", "操作 {}：{}", it.name, it.waits.what).into();
@@ -121,6 +119,11 @@ pub fn cluster(report: &ClusterReport) -> Vec<Point> {
     // The sort is stable, so equally severe problems stay in the order of the file.
     points.sort_by_key(|point| point.weight);
     points
+}
+
+/// Returns the warnings that belong to no single host.
+pub fn notices(report: &ClusterReport) -> impl Iterator<Item = Point> {
+    [planned::masters_on_one_host, planned::sole_voter, clocks::difference].into_iter().filter_map(|it| it(report))
 }
 
 /// Returns one instance on every host that has it.

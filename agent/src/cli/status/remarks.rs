@@ -11,8 +11,8 @@ use rocketmq_agent_domain::{
     explain::{
         Point, Weight, backlogs,
         causes::{Problem, causes},
-        clocks,
-        planned::{Plans, masters_on_one_host},
+        notices,
+        planned::Plans,
     },
     health::{
         cluster::ClusterReport,
@@ -90,8 +90,7 @@ pub(super) fn remarks(report: &ClusterReport, is_whole: bool) -> Vec<String> {
 
 /// Returns the lines that belong to no host.
 fn of_cluster(report: &ClusterReport) -> Vec<String> {
-    let notices = masters_on_one_host(report).into_iter().chain(clocks::difference(report));
-    let mut lines = Vec::from_iter(notices.map(|it| format!("- {}", in_words(&it.cause))));
+    let mut lines = Vec::from_iter(notices(report).map(|it| format!("- {}", in_words(&it.cause))));
     let consumers = backlogs::points(report);
     lines.extend(consumers.iter().take(CONSUMERS).map(|point| format!("- {}", in_words(&point.cause))));
     if let more @ 1.. = consumers.len().saturating_sub(CONSUMERS) {
