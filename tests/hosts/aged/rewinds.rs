@@ -1,6 +1,6 @@
 //! Tests the rewinds that come late.
 
-use super::past::{GROUP, create, is_acknowledged, send};
+use super::past::{GROUP, create, is_acknowledged, send, slave_host};
 use crate::{
     lab::Lab,
     members::{member, never},
@@ -89,33 +89,34 @@ pub fn a_host_that_was_left_out_of_the_vote_is_told_how_to_vote_again(lab: &mut 
     assert!(!names_it());
 }
 
-/// vm2 has both masters. The consumer reads its branch to offset 30, and commits that on the new master.
+/// The consumer reads the old branch to offset 30, and commits that on the new master.
 pub fn a_replaced_host_that_went_on_serving_names_the_command_for_skipped_messages(lab: &mut Lab) {
-    let old = split(lab, "Rival", ["vm1", "vm2"]);
+    let (lost, heir) = (lab.master_of(GROUP), slave_host(lab));
+    let old = split(lab, "Rival", [lost, heir]);
     let replace =
-        ["rocketmq-agent", "host", "replace", "vm2", "vm3", "--address", "10.77.0.3", "--yes", "--accept-loss"];
-    poll(LONG, "vm2 is replaced", || {
-        let said = lab.host("vm1").exec(&replace);
+        ["rocketmq-agent", "host", "replace", lost, "vm3", "--address", "10.77.0.3", "--yes", "--accept-loss"];
+    poll(LONG, "the host is replaced", || {
+        let said = lab.host(heir).exec(&replace);
         if said.status.success() { Ok(()) } else { Err(vm::text(&said)) }
     });
-    let new = member(lab, "vm1", GROUP);
+    let new = member(lab, heir, GROUP);
     branch(lab, &old, "Rival", "old");
     let skipped = branch(lab, &new, "Rival", "new");
-    let order = lab.host("vm1").path(&format!("{DATA}/{GROUP}/notes/rewind.json"));
+    let order = lab.host(heir).path(&format!("{DATA}/{GROUP}/notes/rewind.json"));
     until(LONG, "the rewind of the promotion has ended", || !order.exists());
     lab.wait(new.set_offset("Reader", "Rival", 0, 30)).unwrap();
     cut_off(&lab.vms, false);
 
-    let (vm2, advice) = (lab.host("vm2"), format!("rocketmq-agent store rewind {GROUP}"));
-    let status = poll(LONG, "vm2 says what to type", || {
-        let said = vm::text(&vm2.exec(&["rocketmq-agent", "status"]));
+    let (rival, advice) = (lab.host(lost), format!("rocketmq-agent store rewind {GROUP}"));
+    let status = poll(LONG, "it says what to type", || {
+        let said = vm::text(&rival.exec(&["rocketmq-agent", "status"]));
         if said.contains(&advice) { Ok(said) } else { Err(said) }
     });
     println!("{status}");
-    let refused = vm2.exec(&["rocketmq-agent", "host", "teardown"]);
+    let refused = rival.exec(&["rocketmq-agent", "host", "teardown"]);
     assert!(!refused.status.success() && vm::text(&refused).contains(&advice), "{}", vm::text(&refused));
-    let said = ok(vm2, &format!("store rewind {GROUP} --yes"));
+    let said = ok(rival, &format!("store rewind {GROUP} --yes"));
     assert!(said.contains("Reader has passed 20 messages of Rival"), "{said}");
     lab.receive_all("Rival", "Reader", &skipped);
-    println!("{}", ok(vm2, "host teardown"));
+    println!("{}", ok(rival, "host teardown"));
 }
