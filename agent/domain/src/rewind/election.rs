@@ -13,12 +13,16 @@ use std::time::Duration;
 
 /// After this time, a note that cannot be read counts as that of an unknown epoch. The last election then gets its order.
 const UNREADABLE: Duration = Duration::from_secs(10);
+/// After this time, such a note is replaced. Until then it may still tell of an earlier election without a rewind.
+const LOST: Duration = Duration::from_secs(120);
 
 #[derive(Debug, Clone, Default)]
 pub(super) struct Memory {
     /// The content of the note, once it was read or written. Nothing else writes it.
     note: Option<Epoch>,
     unreadable_since: Option<Duration>,
+    /// What stands for the note while that cannot be read.
+    stand_in: Epoch,
 }
 
 impl Pass<'_> {
@@ -28,10 +32,10 @@ impl Pass<'_> {
         // The log of a member that the probe has not heard counts as it did before.
         let log = self.facts.log.clone().unwrap_or(0..if noted == Some(Epoch::OPEN) { 0 } else { u64::MAX });
         let next = last.note(has_master_id, log.end);
-        if noted == Some(next) {
+        if noted == Some(next) && memory.unreadable_since.is_none() {
             return Ok(());
         }
-        if let Some(fork) = noted.and_then(|noted| fork_since(noted, epochs)) {
+        if let Some(fork) = noted.filter(|noted| *noted != next).and_then(|noted| fork_since(noted, epochs)) {
             let (leader, extent) = ask!(self, Request::Leader, Leader)?;
             match leader.owes_rewind(has_master_id) {
                 Some(true) => self.order(fork.max(log.start), fork == last.start_offset)?,
@@ -40,18 +44,21 @@ impl Pass<'_> {
                 _ => return Ok(()),
             }
         }
-        self.perform(Request::WriteEpoch(next))?;
-        memory.note = Some(next);
+        memory.stand_in = next;
+        if memory.unreadable_since.is_none_or(|since| self.facts.now >= since + LOST) {
+            self.perform(Request::WriteEpoch(next))?;
+            (memory.note, memory.unreadable_since) = (Some(next), None);
+        }
         Ok(())
     }
 
     fn noted_epoch(&mut self, memory: &mut Memory) -> Flow<Option<Epoch>> {
         if memory.note.is_none() {
             let Some(note) = attempt(ask!(self, Request::ReadEpoch, Epoch))? else {
-                let is_lost = self.facts.now >= *memory.unreadable_since.get_or_insert(self.facts.now) + UNREADABLE;
-                return if is_lost { Ok(Some(Epoch::default())) } else { Err(Halt::Failure) };
+                let is_due = self.facts.now >= *memory.unreadable_since.get_or_insert(self.facts.now) + UNREADABLE;
+                return if is_due { Ok(Some(memory.stand_in)) } else { Err(Halt::Failure) };
             };
-            memory.note = note;
+            (memory.note, memory.unreadable_since) = (note, None);
         }
         Ok(memory.note)
     }

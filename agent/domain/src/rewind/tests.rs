@@ -153,10 +153,13 @@ fn only_the_precautions_for_consumers_that_stayed_away_are_released() {
 }
 
 #[test]
-fn an_unreadable_epoch_is_not_overwritten_before_the_last_election_has_its_rewind() {
+fn an_unreadable_epoch_gives_the_last_election_one_rewind_and_is_overwritten_after_two_minutes() {
     let mut master = Master { role: Role::Member, order: None, fails: |it| *it == Request::ReadEpoch, ..Master::new() };
-    let writes = [0, 9, 10].map(|at| master.pass(at).contains(&Request::WriteEpoch(EPOCHS[1])));
-    assert_eq!((writes, master.offsets), ([false, false, true], table("g", 40)));
+    let passes = [0, 9, 10, 119, 120, 121].map(|at| master.pass(at));
+    let orders = passes.each_ref().map(|it| it.iter().any(|it| matches!(it, Request::AddOrder(_))));
+    assert_eq!(orders, [false, false, true, false, false, false]);
+    let writes = passes.map(|it| it.contains(&Request::WriteEpoch(EPOCHS[1])));
+    assert_eq!((writes, master.offsets), ([false, false, false, false, true, false], table("g", 40)));
 }
 
 #[test]

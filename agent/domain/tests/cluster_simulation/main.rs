@@ -42,6 +42,7 @@ const RARE: &[u64] = &[
     278, 771, 981, 1067, 1218, 1751, 3060, 4679, 6177, 9510, 10916, 10931, 11220, 16698, 19302, 20136, 21150, 23663,
     25230, 25377, 25941, 29399, 29723, 36765, 37436, 40773, 57751,
 ];
+const RARE_OF_REWINDS: &[u64] = &[11686];
 const RARE_UNDER_RETENTION: &[u64] = &[1182, 1436, 3546, 8841, 12558, 14802, 17135, 17817];
 
 /// What must have happened over the seeds. A run without it proves nothing.
@@ -196,6 +197,12 @@ fn rewind_faults_let_no_consumer_skip() {
         "reset of an absent consumer released",
     ];
     check((rewind_faults::cluster, rewind_faults::play), 2, &expected);
+}
+
+#[test]
+fn rare_sequences_of_rewinds_break_no_rule() {
+    let seeds = number("SEED").map_or(RARE_OF_REWINDS.to_vec(), |seed| vec![seed]);
+    assert_eq!(play((rewind_faults::cluster, rewind_faults::play), seeds.into_iter()).1, Vec::<u64>::new());
 }
 
 #[test]
