@@ -100,7 +100,7 @@ fn an_order_replays_at_most_five_minutes_unasked() {
 
 /// It has read from a former master until now, and comes over with offsets of that branch.
 #[test]
-fn a_late_order_sets_a_consumer_that_has_not_passed_the_fork_and_releases_it_if_it_stays_away() {
+fn a_late_order_sets_a_consumer_at_the_fork_and_releases_it_if_it_stays_away() {
     let mut master = Master { offsets: table("g", 40), ..Master::new() };
     master.pass(301);
     let is_set =
@@ -153,7 +153,7 @@ fn only_the_precautions_for_consumers_that_stayed_away_are_released() {
 }
 
 #[test]
-fn an_unreadable_epoch_gives_the_last_election_one_rewind_and_is_overwritten_after_two_minutes() {
+fn an_unreadable_epoch_orders_one_rewind_and_is_overwritten_after_two_minutes() {
     let mut master = Master { role: Role::Member, order: None, fails: |it| *it == Request::ReadEpoch, ..Master::new() };
     let passes = [0, 9, 10, 119, 120, 121].map(|at| master.pass(at));
     let orders = passes.each_ref().map(|it| it.iter().any(|it| matches!(it, Request::AddOrder(_))));
