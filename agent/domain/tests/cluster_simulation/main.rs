@@ -137,8 +137,7 @@ fn operations_and_faults_lose_no_message_and_leave_no_dead_end() {
 
 #[test]
 fn rare_sequences_break_no_rule() {
-    let seeds = number("SEED").map_or(RARE.to_vec(), |seed| vec![seed]);
-    assert_eq!(play((schedule::cluster, schedule::play), seeds.into_iter()).1, Vec::<u64>::new());
+    check_rare((schedule::cluster, schedule::play), RARE);
 }
 
 #[test]
@@ -201,8 +200,7 @@ fn rewind_faults_let_no_consumer_skip() {
 
 #[test]
 fn rare_sequences_of_rewinds_break_no_rule() {
-    let seeds = number("SEED").map_or(RARE_OF_REWINDS.to_vec(), |seed| vec![seed]);
-    assert_eq!(play((rewind_faults::cluster, rewind_faults::play), seeds.into_iter()).1, Vec::<u64>::new());
+    check_rare((rewind_faults::cluster, rewind_faults::play), RARE_OF_REWINDS);
 }
 
 #[test]
@@ -212,13 +210,17 @@ fn retention_loses_no_younger_message_and_leaves_no_dead_end() {
 
 #[test]
 fn rare_sequences_under_retention_break_no_rule() {
-    let seeds = number("SEED").map_or(RARE_UNDER_RETENTION.to_vec(), |seed| vec![seed]);
-    assert_eq!(play((retention::cluster, schedule::play), seeds.into_iter()).1, Vec::<u64>::new());
+    check_rare((retention::cluster, schedule::play), RARE_UNDER_RETENTION);
 }
 
 #[test]
 fn a_rollback_at_any_moment_fails_no_send_and_ends_ready() {
     check((rollbacks::cluster, rollbacks::play), 8, &["rollback during a turn"]);
+}
+
+fn check_rare(story: Story, rare: &[u64]) {
+    let seeds = number("SEED").map_or(rare.to_vec(), |seed| vec![seed]);
+    assert_eq!(play(story, seeds.into_iter()).1, Vec::<u64>::new());
 }
 
 /// Plays a story on one in `share` of the seeds.
