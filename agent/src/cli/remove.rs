@@ -13,8 +13,9 @@ use crate::{
     replicas::rival,
     supervise::{self, systemd},
 };
-use anyhow::{Context, bail};
+use anyhow::{Context, bail, ensure};
 use rocketmq_agent_domain::{
+    desired::launch::Launch,
     health::report::{HostReport, in_words},
     language::Text,
     operations::removal::objections,
@@ -171,7 +172,16 @@ impl Remove {
         let Some(inventory) = &found.inventory else { return Ok(()) };
         let others = others(settings, inventory).await?;
         let mut objections = objections(&inventory.desired, &found.running, &others, self.delete_data.is_some());
-        objections.extend(self.rivals(settings, inventory, &found.running).await?);
+        for launch in inventory.desired.instances.iter().map(|it| &it.launch).filter(|it| it.store.is_some()) {
+            let name = &launch.instance;
+            objections.extend(match self.rivalry(settings, inventory, launch, found.running.contains(name)).await {
+                Ok(objection) => objection.map(|it| text!("{name}: {it}", "{name}：{it}")),
+                Err(why) => Some(text!(
+                    "{name} was not compared with its group's master, so its consumers may skip messages: {why:#}",
+                    "{name} 没有与所在组的主节点比较，它的消费者可能跳过消息：{why:#}"
+                )),
+            });
+        }
         if objections.is_empty() {
             return Ok(());
         }
@@ -194,29 +204,27 @@ impl Remove {
         Ok(())
     }
 
-    /// Returns the warnings of the replaced brokers that were rivals. Nobody else can tell of them.
-    async fn rivals(
+    /// Returns what speaks against removing a broker that was replaced. Nobody else can tell whether it was a rival.
+    async fn rivalry(
         &self,
         settings: &Settings,
         inventory: &Inventory,
-        running: &BTreeSet<InstanceName>,
-    ) -> anyhow::Result<Vec<Text>> {
-        let mut all = Vec::new();
-        for launch in inventory.desired.instances.iter().map(|it| &it.launch) {
-            let Some(entry) = rival::replacement(&settings.state_dir, inventory, launch) else { continue };
-            let name = &launch.instance;
-            if !self.dry_run
-                && !running.contains(name)
-                && let Err(why) = rival::compare(&entry, launch, accounts::run_as(settings.embedded.run_as)?).await
-            {
-                say(text!(
-                    "{name} was not compared with its group's master: {why:#}",
-                    "{name} 没有与所在组的主节点比较：{why:#}"
-                ));
-            }
-            all.extend(rival::warning(launch).map(|it| text!("{name}: {}", "{name}：{}", in_words(&it))));
-        }
-        Ok(all)
+        launch: &Launch,
+        runs: bool,
+    ) -> anyhow::Result<Option<Text>> {
+        let Some(entry) = rival::replacement(&settings.state_dir, inventory, launch)? else { return Ok(None) };
+        ensure!(!runs, text!("it still runs, and its agent must stop it first", "它仍在运行，须先由它的 agent 停止"));
+        let found = match self.dry_run {
+            true => None,
+            false => rival::compare(&entry, launch, accounts::run_as(settings.embedded.run_as)?).await?,
+        };
+        let loses = self.delete_data.is_some() && found.is_some_and(|it| !it.is_copied);
+        Ok(rival::warning(launch).map(|it| in_words(&it)).or(loses.then(|| {
+            text!(
+                "its group's master does not have its last messages: leave out --delete-data to keep them",
+                "所在组的主节点没有它最后的消息：去掉 --delete-data 以保留它们"
+            )
+        })))
     }
 
     fn announce(&self, settings: &Settings, found: &Found, remains: &Remains) {

@@ -66,7 +66,8 @@ impl Rewind {
             ))?;
             return Ok(exit_code::code(exit_code::OK));
         };
-        let master = match rival::replacement(&settings.state_dir, inventory, &instance.launch) {
+        // An unreadable ledger must not keep consumers from going back: the applied document names NameServers too.
+        let master = match rival::replacement(&settings.state_dir, inventory, &instance.launch).ok().flatten() {
             Some(entry) => rival::master(&entry, &broker.group).await?,
             None => unread::master(&broker.group, &inventory.cluster.topology, &inventory.cluster.placement).await?,
         };

@@ -113,10 +113,20 @@ pub fn a_replaced_host_that_went_on_serving_names_the_command_for_skipped_messag
         if said.contains(&advice) { Ok(said) } else { Err(said) }
     });
     println!("{status}");
-    let refused = rival.exec(&["rocketmq-agent", "host", "teardown"]);
-    assert!(!refused.status.success() && vm::text(&refused).contains(&advice), "{}", vm::text(&refused));
+    let refuses = |flags: &[&str], why: &str| {
+        let refused = rival.exec(&[&["rocketmq-agent", "host", "teardown"], flags].concat());
+        assert!(!refused.status.success() && vm::text(&refused).contains(why), "{}", vm::text(&refused));
+    };
+    let compared = rival.path(&format!("{DATA}/{GROUP}/notes/compared.json"));
+    until(LONG, "the comparison is noted", || compared.exists());
+    cut_off(&lab.vms, true);
+    std::fs::remove_file(compared).unwrap();
+    refuses(&[], "was not compared");
+    cut_off(&lab.vms, false);
+    refuses(&[], &advice);
     let said = ok(rival, &format!("store rewind {GROUP} --yes"));
     assert!(said.contains("Reader has passed 20 messages of Rival"), "{said}");
     lab.receive_all("Rival", "Reader", &skipped);
+    refuses(&["--delete-data", "DefaultCluster"], "does not have its last messages");
     println!("{}", ok(rival, "host teardown"));
 }

@@ -2,7 +2,7 @@
 //! agent about a log, so it reads single messages as a client does. The rules are in [`rival`].
 
 use crate::{
-    cluster::sync::ledger::Ledger,
+    cluster::sync::ledger::{Ledger, LedgerError},
     config::inventory::Inventory,
     host::{accounts::Account, unprivileged},
     rocketmq::{
@@ -10,7 +10,7 @@ use crate::{
         unread,
     },
     store::{
-        commit_log::{LocalLog, LogError, boundary},
+        commit_log::{LocalLog, boundary},
         delivered,
         notes::Note,
         offsets, rewind,
@@ -30,6 +30,7 @@ use rocketmq_agent_domain::{
     rocketmq::commit_log::Extent,
     vocabulary::{BrokerName, Cause, Timestamp},
 };
+use serde::{Deserialize, Serialize};
 use std::{
     collections::BTreeSet,
     path::{Path, PathBuf},
@@ -37,9 +38,21 @@ use std::{
 };
 use tokio::sync::watch;
 
-/// Returns the newest document, if it can be read and gives a broker's place to another host.
-pub fn replacement(state_dir: &Path, inventory: &Inventory, launch: &Launch) -> Option<Entry> {
-    Ledger::newest(state_dir).ok()?.filter(|it| seat::replaced(it, &inventory.desired.host, &launch.instance).is_some())
+/// What was found after a broker's last run.
+#[derive(Debug, Clone, Copy, Serialize, Deserialize)]
+pub struct Comparison {
+    end: u64,
+    ran_until: Option<Timestamp>,
+    /// The master has this log's last message.
+    pub is_copied: bool,
+}
+
+/// Returns the newest document, if it gives a broker's place to another host.
+///
+/// # Errors
+/// The ledger cannot be read.
+pub fn replacement(state_dir: &Path, inventory: &Inventory, launch: &Launch) -> Result<Option<Entry>, LedgerError> {
+    Ok(Ledger::newest(state_dir)?.filter(|it| seat::replaced(it, &inventory.desired.host, &launch.instance).is_some()))
 }
 
 /// Returns a group's master by a document that this host does not work from.
@@ -54,40 +67,46 @@ pub async fn master(entry: &Entry, group: &BrokerName) -> anyhow::Result<Broker>
 
 /// Returns the warning of a replaced broker whose rewind waits for a person.
 pub fn warning(launch: &Launch) -> Option<Cause> {
-    rewind::held(launch).presence().is_present().then(|| rival::warning(&launch.instance))
+    rewind::held(launch).presence().may_be_present().then(|| rival::warning(&launch.instance))
 }
 
 /// Holds a rewind if a stopped broker that `entry` replaces was a rival.
 ///
 /// # Errors
 /// The master does not answer, or the store or a note cannot be read.
-pub async fn compare(entry: &Entry, launch: &Launch, account: Option<Account>) -> anyhow::Result<()> {
-    let Some(store) = &launch.store else { return Ok(()) };
+pub async fn compare(entry: &Entry, launch: &Launch, account: Option<Account>) -> anyhow::Result<Option<Comparison>> {
+    let Some(store) = &launch.store else { return Ok(None) };
     let ran_until = unprivileged::run(account, || offsets::last_saved(&store.root))?;
     let log = LocalLog::new(store.commit_log.clone(), account);
-    let (own, compared) = (log.extent().await?, Note::new(&launch.directory, "compared"));
-    if compared.read().evidence() == Some((own.end, ran_until)) {
-        return Ok(());
+    let (own, compared) = (log.extent().await?, Note::<Comparison>::new(&launch.directory, "compared"));
+    if let Some(before) = compared.read().evidence().filter(|it| (it.end, it.ran_until) == (own.end, ran_until)) {
+        return Ok(Some(before));
     }
     let master = master(entry, &store.broker).await?;
-    // A group may have begun on the rival.
-    let mut all = delivered::consumed(&store.root, account).unwrap_or_default();
-    all.extend(master.consumer_offsets().await?);
-    let departure =
-        if has_end(&master, &log, &own).await? { None } else { departure((&log, &own), &master, &all).await? };
-    if let Some(held) = departure.and_then(|it| it.rewind(ran_until, &all)) {
-        let note = rewind::held(launch);
-        note.write(&held.after(note.read().known()?))?;
+    let found = Comparison { end: own.end, ran_until, is_copied: has_end(&master, &log, &own).await? };
+    if !found.is_copied {
+        // A group may have begun on the rival.
+        let mut all = delivered::consumed(&store.root, account)?;
+        all.extend(master.consumer_offsets().await?);
+        if let Some(held) = departure((&log, &own), &master, &all).await?.and_then(|it| it.rewind(ran_until, &all)) {
+            let note = rewind::held(launch);
+            note.write(&held.after(note.read().known()?))?;
+        }
     }
-    Ok(compared.write(&(own.end, ran_until))?)
+    compared.write(&found)?;
+    Ok(Some(found))
 }
 
 /// Returns whether the master's log has this log's last message. Its queues need not: a topic may have been made again.
-async fn has_end(master: &Broker, log: &LocalLog, own: &Extent) -> Result<bool, LogError> {
+async fn has_end(master: &Broker, log: &LocalLog, own: &Extent) -> anyhow::Result<bool> {
     let Some(before) = own.end.checked_sub(1).filter(|_| !own.is_empty()) else { return Ok(true) };
     let last = log.with(move |files| boundary(files, before)).await?;
     let message = log.with(move |files| files.at(last)).await?;
-    Ok(master.message_at(last).await.is_ok_and(|theirs| theirs.is_some_and(|it| it == message)))
+    match master.message_at(last).await {
+        // In the middle of another message the broker takes any four bytes for the size, and may send more than a frame holds.
+        Err(RemotingError::Malformed { .. }) => Ok(false),
+        theirs => Ok(theirs?.is_some_and(|it| it == message)),
+    }
 }
 
 /// Finds, by halving, the first message in the queues of `offsets` that the master does not have at the same place.
@@ -154,5 +173,35 @@ impl Task for Rivals {
 
     async fn event(&mut self) -> Option<()> {
         self.stopped.changed().await.ok()
+    }
+}
+
+#[cfg(test)]
+#[allow(clippy::unwrap_used)]
+mod tests {
+    use super::*;
+    use crate::{
+        rocketmq::remoting::{
+            Client, RemotingCommand,
+            scripted_peer::{ScriptedPeer, answer_to},
+        },
+        store::commit_log::tests::{log, message, store},
+    };
+    use std::time::Duration;
+
+    #[tokio::test]
+    async fn a_refused_request_does_not_show_that_the_master_lacks_a_message() {
+        let folder = tempfile::tempdir().unwrap();
+        let local = store(folder.path(), &log(&[200, 300], 1));
+        let (own, timeout, mut found) = (local.extent().await.unwrap(), Duration::from_secs(20), Vec::new());
+        // The same message, another one, none, and SYSTEM_BUSY.
+        for (code, body) in [(0, message(200, 300, 1)), (0, message(200, 300, 2)), (1, vec![]), (2, vec![])] {
+            let peer = ScriptedPeer::answering(move |request| {
+                Some(RemotingCommand { code, body: body.clone().into(), ..answer_to(request) })
+            })
+            .await;
+            found.push(has_end(&Broker::new(&Client::new(timeout), &peer.address, timeout), &local, &own).await.ok());
+        }
+        assert_eq!(found, [Some(true), Some(false), Some(false), None]);
     }
 }
