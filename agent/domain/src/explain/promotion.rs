@@ -13,10 +13,13 @@ use crate::{
     vocabulary::{Cause, HostName, InstanceName, Line, Role},
 };
 
+fn awaits_heir(slave: &InstanceReport) -> bool {
+    slave.reasons.iter().any(|cause| WAITS_FOR_NEW_MASTER.is(cause))
+}
+
 /// Returns the step that promotes a group's best slave; `None` if none could serve. `timeline` is the group's newest.
 pub(super) fn step(report: &ClusterReport, group: &InstanceName, timeline: u64) -> Option<Text> {
     let members = report.hosts.iter().filter_map(|view| report.instance(group.as_str(), &view.host));
-    let awaits_heir = |it: &InstanceReport| it.reasons.iter().any(|cause| WAITS_FOR_NEW_MASTER.is(cause));
     let slaves = members.filter(|it| it.role == Role::Slave && (it.answers || awaits_heir(it)));
     let heir = slaves.max_by_key(|it| (it.timeline, it.in_sync_at.is_some(), it.max_offset))?;
     let (whats, flags): (Vec<Text>, Vec<&str>) = Waived::default().obstacles(heir, timeline).into_iter().unzip();
@@ -62,7 +65,9 @@ fn of_empty_master(report: &ClusterReport, group: &InstanceName, timeline: u64) 
 pub(super) fn complete(report: &ClusterReport, point: &mut Point) {
     let lacks = MASTER_EMPTY.is(&point.cause) || MASTER_BEHIND.is(&point.cause);
     let Some(group) = point.instance.as_ref().filter(|_| lacks) else { return };
-    let timelines = report.instances().filter(|(_, it)| it.instance == *group).filter_map(|(_, it)| it.timeline);
+    // No store has the newest timeline before its master has started.
+    let members = report.instances().filter(|(_, it)| it.instance == *group);
+    let timelines = members.filter_map(|(_, it)| Some(it.timeline? + u64::from(awaits_heir(it))));
     let timeline = timelines.max().unwrap_or(FIRST);
     let fix = match MASTER_EMPTY.is(&point.cause) {
         true => of_empty_master(report, group, timeline),

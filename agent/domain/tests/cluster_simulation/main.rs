@@ -43,7 +43,7 @@ const RARE: &[u64] = &[
     25230, 25377, 25941, 29399, 29723, 36765, 37436, 40773, 57751,
 ];
 const RARE_OF_REWINDS: &[u64] = &[11686];
-const RARE_UNDER_RETENTION: &[u64] = &[1182, 1436, 3546, 8841, 12558, 14802, 17135, 17817];
+const RARE_UNDER_RETENTION: &[u64] = &[1182, 1436, 3546, 8841, 12558, 14802, 15811, 17135, 17817, 18932];
 
 /// What must have happened over the seeds. A run without it proves nothing.
 const EXPECTED: &[&str] = &[
