@@ -172,6 +172,10 @@ impl Remove {
         let Some(inventory) = &found.inventory else { return Ok(()) };
         let others = others(settings, inventory).await?;
         let mut objections = objections(&inventory.desired, &found.running, &others, self.delete_data.is_some());
+        let force = match objections.is_empty() {
+            true => text!("use --force to accept it", "用 --force 接受这些后果"),
+            false => text!("use --force if you are removing the whole cluster", "如果要移除整个集群，用 --force"),
+        };
         for launch in inventory.desired.instances.iter().map(|it| &it.launch).filter(|it| it.store.is_some()) {
             let name = &launch.instance;
             objections.extend(match self.rivalry(settings, inventory, launch, found.running.contains(name)).await {
@@ -197,8 +201,8 @@ impl Remove {
                 say(text!("would be refused without --force:\n  {listed}", "没有 --force 就会被拒绝：\n  {listed}"))
             }
             (false, false) => bail!(text!(
-                "nothing was removed:\n  {listed}\nfix this first, or use --force if you are removing the whole cluster",
-                "什么也没有移除：\n  {listed}\n先解决这些；如果要移除整个集群，用 --force"
+                "nothing was removed:\n  {listed}\nfix this first, or {force}",
+                "什么也没有移除：\n  {listed}\n先解决这些；或者{force}"
             )),
         }
         Ok(())
@@ -214,12 +218,13 @@ impl Remove {
     ) -> anyhow::Result<Option<Text>> {
         let Some(entry) = rival::replacement(&settings.state_dir, inventory, launch)? else { return Ok(None) };
         ensure!(!runs, text!("it still runs, and its agent must stop it first", "它仍在运行，须先由它的 agent 停止"));
-        let found = match self.dry_run {
-            true => None,
-            false => rival::compare(&entry, launch, accounts::run_as(settings.embedded.run_as)?).await?,
+        let account = accounts::run_as(settings.embedded.run_as)?;
+        let verdict = match self.dry_run {
+            true => rival::examine(&entry, launch, &settings.state_dir, account).await?,
+            false => rival::compare(&entry, launch, &settings.state_dir, account).await?,
         };
-        let loses = self.delete_data.is_some() && found.is_some_and(|it| !it.is_copied);
-        Ok(rival::warning(launch).map(|it| in_words(&it)).or(loses.then(|| {
+        let loses = self.delete_data.is_some() && verdict.has_own_messages();
+        Ok(verdict.warning(launch).map(|it| in_words(&it)).or(loses.then(|| {
             text!(
                 "its group's master does not have its last messages: leave out --delete-data to keep them",
                 "所在组的主节点没有它最后的消息：去掉 --delete-data 以保留它们"

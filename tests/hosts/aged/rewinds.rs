@@ -7,7 +7,7 @@ use crate::{
     one_file::cut_off,
     operations::ok,
     real::{LONG, poll, until},
-    vm::{self, DATA},
+    vm::{self, DATA, Vm},
 };
 use rocketmq_agent::rocketmq::remoting::Broker;
 use std::time::Duration;
@@ -119,6 +119,7 @@ pub fn a_replaced_host_that_went_on_serving_names_the_command_for_skipped_messag
     };
     let compared = rival.path(&format!("{DATA}/{GROUP}/notes/compared.json"));
     until(LONG, "the comparison is noted", || compared.exists());
+    without_its_disk(rival, || refuses(&[], "lies on a disk that is not mounted"));
     cut_off(&lab.vms, true);
     std::fs::remove_file(compared).unwrap();
     refuses(&[], "was not compared");
@@ -127,6 +128,16 @@ pub fn a_replaced_host_that_went_on_serving_names_the_command_for_skipped_messag
     let said = ok(rival, &format!("store rewind {GROUP} --yes"));
     assert!(said.contains("Reader has passed 20 messages of Rival"), "{said}");
     lab.receive_all("Rival", "Reader", &skipped);
+    let plan = ok(rival, "host teardown --dry-run --delete-data DefaultCluster");
+    assert!(plan.contains("does not have its last messages"), "{plan}");
     refuses(&["--delete-data", "DefaultCluster"], "does not have its last messages");
     println!("{}", ok(rival, "host teardown"));
+}
+
+/// Runs `work` while the stopped broker's folder is missing, and /etc/fstab has a disk for it.
+fn without_its_disk(vm: &Vm, work: impl FnOnce()) {
+    let home = format!("/{DATA}/{GROUP}");
+    vm.ok(&["sh", "-c", &format!("echo 'disk {home} tmpfs nofail 0 0' >> /etc/fstab && mv {home} {home}.away")]);
+    work();
+    vm.ok(&["sh", "-c", &format!("mv -T {home}.away {home} && sed -i '$d' /etc/fstab")]);
 }

@@ -10,6 +10,7 @@ use crate::{
         unread,
     },
     store::{
+        binds,
         commit_log::{LocalLog, boundary},
         delivered,
         notes::Note,
@@ -21,7 +22,7 @@ use anyhow::Context;
 use rocketmq_agent_domain::{
     admission::{
         offsets::Offsets,
-        rewind::queues,
+        rewind::{HeldRewind, queues},
         rival::{self, Departure},
         seat,
     },
@@ -40,11 +41,35 @@ use tokio::sync::watch;
 
 /// What was found after a broker's last run.
 #[derive(Debug, Clone, Copy, Serialize, Deserialize)]
-pub struct Comparison {
+struct Comparison {
     end: u64,
     ran_until: Option<Timestamp>,
     /// The master has this log's last message.
-    pub is_copied: bool,
+    is_copied: bool,
+}
+
+fn compared(launch: &Launch) -> Note<Comparison> {
+    Note::new(&launch.directory, "compared")
+}
+
+/// The result of a comparison.
+#[derive(Debug, Default)]
+pub struct Verdict {
+    comparison: Option<Comparison>,
+    /// The rewind that no earlier comparison has found.
+    rewind: Option<HeldRewind>,
+}
+
+impl Verdict {
+    /// Returns whether the master lacks this store's last message.
+    pub fn has_own_messages(&self) -> bool {
+        self.comparison.is_some_and(|it| !it.is_copied)
+    }
+
+    /// Returns the warning for a rewind of this comparison, or of an earlier one.
+    pub fn warning(&self, launch: &Launch) -> Option<Cause> {
+        self.rewind.as_ref().map(|_| rival::warning(&launch.instance)).or_else(|| warning(launch))
+    }
 }
 
 /// Returns the newest document, if it gives a broker's place to another host.
@@ -73,28 +98,51 @@ pub fn warning(launch: &Launch) -> Option<Cause> {
 /// Holds a rewind if a stopped broker that `entry` replaces was a rival.
 ///
 /// # Errors
-/// The master does not answer, or the store or a note cannot be read.
-pub async fn compare(entry: &Entry, launch: &Launch, account: Option<Account>) -> anyhow::Result<Option<Comparison>> {
-    let Some(store) = &launch.store else { return Ok(None) };
+/// As for [`examine`], or a note cannot be written.
+pub async fn compare(
+    entry: &Entry,
+    launch: &Launch,
+    state_dir: &Path,
+    account: Option<Account>,
+) -> anyhow::Result<Verdict> {
+    let verdict = examine(entry, launch, state_dir, account).await?;
+    if let Some(held) = verdict.rewind.clone() {
+        let note = rewind::held(launch);
+        note.write(&held.after(note.read().known()?))?;
+    }
+    verdict.comparison.iter().try_for_each(|it| compared(launch).write(it))?;
+    Ok(verdict)
+}
+
+/// Compares a stopped broker that `entry` replaces with its group's master, and writes nothing.
+///
+/// # Errors
+/// The master does not answer, or the store is not mounted or cannot be read.
+pub async fn examine(
+    entry: &Entry,
+    launch: &Launch,
+    state_dir: &Path,
+    account: Option<Account>,
+) -> anyhow::Result<Verdict> {
+    let Some(store) = &launch.store else { return Ok(Verdict::default()) };
+    binds::require(launch, state_dir)?;
     let ran_until = unprivileged::run(account, || offsets::last_saved(&store.root))?;
     let log = LocalLog::new(store.commit_log.clone(), account);
-    let (own, compared) = (log.extent().await?, Note::<Comparison>::new(&launch.directory, "compared"));
-    if let Some(before) = compared.read().evidence().filter(|it| (it.end, it.ran_until) == (own.end, ran_until)) {
-        return Ok(Some(before));
+    let own = log.extent().await?;
+    if let Some(before) = compared(launch).read().evidence().filter(|it| (it.end, it.ran_until) == (own.end, ran_until))
+    {
+        return Ok(Verdict { comparison: Some(before), rewind: None });
     }
     let master = master(entry, &store.broker).await?;
-    let found = Comparison { end: own.end, ran_until, is_copied: has_end(&master, &log, &own).await? };
-    if !found.is_copied {
+    let is_copied = has_end(&master, &log, &own).await?;
+    let mut verdict = Verdict { comparison: Some(Comparison { end: own.end, ran_until, is_copied }), rewind: None };
+    if !is_copied {
         // A group may have begun on the rival.
         let mut all = delivered::consumed(&store.root, account)?;
         all.extend(master.consumer_offsets().await?);
-        if let Some(held) = departure((&log, &own), &master, &all).await?.and_then(|it| it.rewind(ran_until, &all)) {
-            let note = rewind::held(launch);
-            note.write(&held.after(note.read().known()?))?;
-        }
+        verdict.rewind = departure((&log, &own), &master, &all).await?.and_then(|it| it.rewind(ran_until, &all));
     }
-    compared.write(&found)?;
-    Ok(Some(found))
+    Ok(verdict)
 }
 
 /// Returns whether the master's log has this log's last message. Its queues need not: a topic may have been made again.
@@ -165,7 +213,7 @@ impl Task for Rivals {
         let (all, mut next) = (self.stopped.borrow_and_update().clone(), Ok(Next::Dormant));
         let Some(entry) = Ledger::newest(&self.state_dir)? else { return next };
         for launch in &all {
-            let done = compare(&entry, launch, self.account).await;
+            let done = compare(&entry, launch, &self.state_dir, self.account).await;
             next = done.context(launch.instance.clone()).and(next);
         }
         next
