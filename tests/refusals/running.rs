@@ -78,6 +78,33 @@ fn without_a_source_the_key_to_set_is_named() {
 }
 
 #[test]
+fn no_command_takes_an_unmounted_store_for_an_empty_one() {
+    let world = World::new();
+    world.edit("cluster.toml", "source", "#source");
+    let agent = world.agent();
+    agent.reason("no-source");
+    ends_without_a_start(&world, agent);
+    let commands = [
+        "store rewind broker-a",
+        "store rewind broker-a --timers",
+        "topic restore broker-a",
+        "topic backup list broker-a",
+        "topic backup show broker-a",
+        "store scrub",
+    ];
+    let run = |command: &str| world.run(&Vec::from_iter(command.split(' ')));
+    for command in commands {
+        assert_eq!(run(command).status, Some(0), "{command}: {:#?}", run(command));
+    }
+    world.write("state/notes/disks.json", serde_json::json!([world.path("base")]).to_string().as_bytes());
+    let before = world.listing();
+    for command in commands.into_iter().chain(["topic backup now broker-a", "topic restore broker-a --ago 1h"]) {
+        run(command).refuses(1, &["lies on a disk that is not mounted"]);
+    }
+    world.is_as_before(&before);
+}
+
+#[test]
 fn a_file_in_the_place_of_base_dir_is_the_one_thing_that_is_said() {
     let world = World::new();
     world.write("base", b"precious");

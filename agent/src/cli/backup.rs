@@ -6,6 +6,7 @@ use crate::{
     host::{accounts, clock, untrusted},
     rocketmq::{acl, tables},
     store::{
+        binds,
         copies::{self, FILES},
         exported, lost_tables,
     },
@@ -18,7 +19,7 @@ use rocketmq_agent_domain::{
     language::Text,
     vocabulary::{InstanceName, Timestamp},
 };
-use std::{process::ExitCode, time::Duration};
+use std::{path::Path, process::ExitCode, time::Duration};
 
 const TIMEOUT: Duration = Duration::from_secs(5);
 
@@ -60,15 +61,16 @@ impl Backup {
         let found = inventory.desired.instance(instance);
         let instance =
             found.with_context(|| text!("this host has no instance {instance}", "这台主机没有 {instance}"))?;
-        let launch = &instance.launch;
+        let (launch, state_dir) = (&instance.launch, &settings.state_dir);
         match self.command {
-            BackupCommand::List { .. } => say(list(launch)?)?,
-            BackupCommand::Show { at, .. } => show(launch, at.unwrap_or_else(clock::now))?,
+            BackupCommand::List { .. } => say(list(launch, state_dir)?)?,
+            BackupCommand::Show { at, .. } => show(launch, state_dir, at.unwrap_or_else(clock::now))?,
             BackupCommand::Now { .. } => {
+                binds::require(launch, state_dir)?;
                 let client = acl::client(&inventory.cluster.topology, &inventory.cluster.placement, TIMEOUT)?;
                 exported::export(&client, instance).await?;
                 copies::keep(launch, accounts::intended(settings.embedded.run_as), clock::now(), true)?;
-                say(list(launch)?)?;
+                say(list(launch, state_dir)?)?;
             }
         }
         Ok(exit_code::code(exit_code::OK))
@@ -76,7 +78,7 @@ impl Backup {
 }
 
 /// Lists all copies, newest first.
-fn list(launch: &Launch) -> anyhow::Result<String> {
+fn list(launch: &Launch, state_dir: &Path) -> anyhow::Result<String> {
     let mut rows = Vec::new();
     for (name, table) in FILES {
         for (at, path) in copies::copies(launch, name)? {
@@ -85,6 +87,7 @@ fn list(launch: &Launch) -> anyhow::Result<String> {
         }
     }
     if rows.is_empty() {
+        binds::require(launch, state_dir)?;
         return Ok(text!("there are no copies yet", "还没有副本").into());
     }
     rows.sort_by(|a, b| b.cmp(a));
@@ -97,7 +100,7 @@ fn list(launch: &Launch) -> anyhow::Result<String> {
     Ok(table.lines().map(|line| line.trim_end().to_owned()).collect::<Vec<_>>().join("\n"))
 }
 
-fn show(launch: &Launch, at: Timestamp) -> anyhow::Result<()> {
+fn show(launch: &Launch, state_dir: &Path, at: Timestamp) -> anyhow::Result<()> {
     let had = lost_tables::at(launch, at)?;
     for topic in had.metadata.topics.values() {
         let (name, queues) = (&topic.topic_name, topic.write_queue_nums);
@@ -107,6 +110,7 @@ fn show(launch: &Launch, at: Timestamp) -> anyhow::Result<()> {
         say(text!("consumer group {group}", "消费组 {group}"))?;
     }
     if had.is_empty() {
+        binds::require(launch, state_dir)?;
         say(text!("there is no copy from {} or before", "没有 {} 或更早的副本", clock::in_words(at)))?;
     }
     Ok(())

@@ -11,6 +11,7 @@ use crate::{
         remoting::{Broker, RemotingError},
     },
     store::{
+        binds,
         copies::{self, Torn},
         lost_tables::{self, Tables},
     },
@@ -69,6 +70,7 @@ impl Restore {
             return self.as_before(&settings, &inventory, since).await;
         }
         if torn.is_empty() {
+            binds::require(launch, &settings.state_dir)?;
             say(text!("nothing to restore for {}", "{} 没有什么要放回的", self.instance))?;
             return Ok(exit_code::code(if without.is_empty() { exit_code::OK } else { exit_code::FAILED }));
         }
@@ -113,6 +115,7 @@ impl Restore {
             .context(text!("this host has no such instance", "这台主机没有这个实例"))?;
         let mut had = lost_tables::at(&instance.launch, time)?;
         if had.is_empty() {
+            binds::require(&instance.launch, &settings.state_dir)?;
             bail!(text!("there is no copy from {} or before", "没有 {} 或更早的副本", clock::in_words(time)));
         }
         let master = master(settings, inventory, instance).await?;

@@ -9,7 +9,7 @@ use crate::{
     host::clock,
     replicas::rival,
     rocketmq::unread,
-    store::rewind,
+    store::{binds, rewind},
 };
 use anyhow::Context;
 use rocketmq_agent_domain::{desired::launch::Launch, language::Text, rewind::Method, vocabulary::InstanceName};
@@ -60,6 +60,7 @@ impl Rewind {
         }
         let note = rewind::held(&instance.launch);
         let Some((held, broker)) = note.read().known()?.zip(instance.broker.as_ref()) else {
+            binds::require(&instance.launch, &settings.state_dir)?;
             say(text!(
                 "no rewind of {name} waits for a decision on this host",
                 "这台主机上没有等待决定的 {name} 的回退"

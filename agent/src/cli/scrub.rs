@@ -6,7 +6,7 @@ use crate::{
     config::{inventory::Inventory, settings::Settings},
     host::accounts,
     replicas::scrub::{Orders, Outcome, Scrubber},
-    store::scrub::has_log,
+    store::{binds, scrub::has_log},
 };
 use anyhow::{Context, ensure};
 use rocketmq_agent_domain::{
@@ -49,7 +49,9 @@ impl Scrub {
         let book = AddressBook::find(desired.host.clone(), &cluster.topology, &settings)?;
         let account = accounts::intended(settings.embedded.run_as);
         let is_wanted = |name: &InstanceName| self.instances.is_empty() || self.instances.contains(name);
-        let all = desired.instances.iter().filter(|it| is_wanted(&it.launch.instance) && has_log(&it.launch));
+        let stores = desired.instances.iter().filter(|it| is_wanted(&it.launch.instance) && it.launch.store.is_some());
+        stores.clone().try_for_each(|it| binds::require(&it.launch, &settings.state_dir))?;
+        let all = stores.filter(|it| has_log(&it.launch));
         let all: Vec<_> =
             all.filter_map(|it| Some((&it.launch, Scrubber::new(it, &desired, book.clone(), account)?))).collect();
         self.check(&all.iter().map(|(launch, _)| *launch).collect::<Vec<_>>())?;

@@ -5,7 +5,7 @@ use crate::{
     cli::{audited::Audited, exit_code, language::say},
     config::settings::Settings,
     host::{accounts, clock, unprivileged},
-    store::timers::position,
+    store::{binds, timers::position},
 };
 use rocketmq_agent_domain::{clocks::position::is_ahead, desired::launch::Launch};
 use std::process::ExitCode;
@@ -16,6 +16,7 @@ impl Rewind {
         let store = launch.store.as_ref().map(|it| it.root.as_path());
         let saved = unprivileged::run(account, || store.map_or(Ok(None), position::saved))??;
         let Some((store, saved)) = store.zip(saved.filter(|it| is_ahead(*it, now))) else {
+            binds::require(launch, &settings.state_dir)?;
             say(text!(
                 "the timers of {name} are not ahead of this host's clock",
                 "{name} 的定时器没有超前于这台主机的时钟"
