@@ -119,6 +119,10 @@ pub fn a_replaced_host_that_went_on_serving_names_the_command_for_skipped_messag
     };
     let compared = rival.path(&format!("{DATA}/{GROUP}/notes/compared.json"));
     until(LONG, "the comparison is noted", || compared.exists());
+    let written = || compared.metadata().unwrap().modified().unwrap();
+    let first = written();
+    refuses(&[], &advice);
+    assert_eq!(written(), first, "an unchanged comparison is not written again");
     without_its_disk(rival, || refuses(&[], "lies on a disk that is not mounted"));
     cut_off(&lab.vms, true);
     std::fs::remove_file(compared).unwrap();

@@ -40,7 +40,7 @@ use std::{
 use tokio::sync::watch;
 
 /// What was found after a broker's last run.
-#[derive(Debug, Clone, Copy, Serialize, Deserialize)]
+#[derive(Debug, Clone, Copy, PartialEq, Serialize, Deserialize)]
 struct Comparison {
     end: u64,
     ran_until: Option<Timestamp>,
@@ -110,7 +110,10 @@ pub async fn compare(
         let note = rewind::held(launch);
         note.write(&held.after(note.read().known()?))?;
     }
-    verdict.comparison.iter().try_for_each(|it| compared(launch).write(it))?;
+    // An earlier result needs no write, so it also holds on a disk that has become read-only.
+    if let Some(new) = verdict.comparison.filter(|it| compared(launch).read().evidence() != Some(*it)) {
+        compared(launch).write(&new)?;
+    }
     Ok(verdict)
 }
 
