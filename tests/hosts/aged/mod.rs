@@ -9,7 +9,7 @@ mod oddities;
 pub mod past;
 pub mod queues;
 mod returns;
-mod rewinds;
+pub mod rewinds;
 mod tables;
 
 use crate::{

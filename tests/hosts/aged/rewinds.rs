@@ -10,7 +10,7 @@ use crate::{
     vm::{self, DATA, Vm},
 };
 use rocketmq_agent::rocketmq::remoting::Broker;
-use std::time::Duration;
+use std::{process::Stdio, time::Duration};
 
 /// Longer than the time that a rewind may replay unasked.
 const SERVICE: Duration = Duration::from_secs(310);
@@ -61,24 +61,23 @@ fn branch(lab: &Lab, master: &Broker, topic: &str, prefix: &str) -> Vec<String> 
     bodies
 }
 
-/// The consumer has read the old master's branch to offset 30, and asks the new master for that offset.
+/// The consumer knows only the old master's NameServer. It reads that branch to offset 30, and goes on at the new master.
 pub fn a_consumer_that_comes_from_the_old_master_after_a_long_partition_skips_nothing(lab: &mut Lab) {
     let old = split(lab, "Split", ["vm1", "vm2"]);
     lab.promote("vm2", GROUP);
-    let new = member(lab, "vm2", GROUP);
-    branch(lab, &old, "Split", "old");
-    branch(lab, &new, "Split", "new");
+    let (new, bodies) = (member(lab, "vm2", GROUP), lab.dir.join("split.bodies"));
+    std::fs::write(&bodies, [branch(lab, &old, "Split", "old"), branch(lab, &new, "Split", "new")].concat().join("\n"))
+        .unwrap();
+    let receive =
+        ["receive", "--topic", "Split", "--group", "Reader", "--timeout", "720", "--bodies", bodies.to_str().unwrap()];
+    let mut client = lab.java_client_of(&receive, &format!("{}:9876", lab.host("vm1").address));
+    let consumer = client.stdout(Stdio::piped()).spawn().unwrap();
+    until(LONG, "the consumer has read the old branch", || offset_on(lab, &old, "Split") == Some(30));
     never(SERVICE, "the consumer has read on the new master", || offset_on(lab, &new, "Split") > Some(10));
     cut_off(&lab.vms, false);
+    let said = consumer.wait_with_output().unwrap();
+    assert!(said.status.success(), "acknowledged and not received: {}", vm::text(&said));
     lab.until_ready();
-    let order = lab.host("vm2").path(&format!("{DATA}/{GROUP}/notes/rewind.json"));
-    until(LONG, "the order is applied", || {
-        std::fs::read(&order)
-            .is_ok_and(|it| serde_json::from_slice::<serde_json::Value>(&it).unwrap()["is_applied"] == true)
-    });
-    let answer = lab.wait(new.pull("Reader", "Split", 0, 30, 1)).unwrap();
-    let next = answer.messages.first().map_or(answer.next_offset, |it| it.queue_offset);
-    assert_eq!(next, 10, "{:?}", answer.status);
 }
 
 pub fn a_host_that_was_left_out_of_the_vote_is_told_how_to_vote_again(lab: &mut Lab) {

@@ -8,6 +8,7 @@ mod updates;
 pub mod witness;
 
 use crate::{
+    aged::rewinds,
     bring_up, failover, joining,
     lab::Lab,
     real::runner::{Suite, claims},
@@ -48,6 +49,7 @@ pub fn suites() -> Vec<Suite<Lab>> {
             reboots::hosts_that_reboot_in_turn_fail_no_send,
             slaves::a_master_goes_on_before_rocketmq_gives_its_silent_slave_up,
             updates::a_broker_finds_a_moved_jdk_after_a_crash_and_after_a_boot,
+            rewinds::a_consumer_that_comes_from_the_old_master_after_a_long_partition_skips_nothing,
         ),
         Suite {
             name: "reboots-elected",
