@@ -62,12 +62,15 @@ fn branch(lab: &Lab, master: &Broker, topic: &str, prefix: &str) -> Vec<String> 
 }
 
 /// The consumer knows only the old master's NameServer. It reads that branch to offset 30, and goes on at the new master.
+/// If it gets there before the order, the rewind is held. The group `Slow` always comes after the order.
 pub fn a_consumer_that_comes_from_the_old_master_after_a_long_partition_skips_nothing(lab: &mut Lab) {
     let old = split(lab, "Split", ["vm1", "vm2"]);
     lab.promote("vm2", GROUP);
     let (new, bodies) = (member(lab, "vm2", GROUP), lab.dir.join("split.bodies"));
     std::fs::write(&bodies, [branch(lab, &old, "Split", "old"), branch(lab, &new, "Split", "new")].concat().join("\n"))
         .unwrap();
+    lab.wait(new.pull("Slow", "Split", 0, 10, 1)).unwrap();
+    lab.wait(new.set_offset("Slow", "Split", 0, 10)).unwrap();
     let receive =
         ["receive", "--topic", "Split", "--group", "Reader", "--timeout", "720", "--bodies", bodies.to_str().unwrap()];
     let mut client = lab.java_client_of(&receive, &format!("{}:9876", lab.host("vm1").address));
@@ -75,9 +78,24 @@ pub fn a_consumer_that_comes_from_the_old_master_after_a_long_partition_skips_no
     until(LONG, "the consumer has read the old branch", || offset_on(lab, &old, "Split") == Some(30));
     never(SERVICE, "the consumer has read on the new master", || offset_on(lab, &new, "Split") > Some(10));
     cut_off(&lab.vms, false);
+    let order = lab.host("vm2").path(&format!("{DATA}/{GROUP}/notes/rewind.json"));
+    until(LONG, "the order is applied", || {
+        std::fs::read(&order)
+            .is_ok_and(|it| serde_json::from_slice::<serde_json::Value>(&it).unwrap()["is_applied"] == true)
+    });
+    // 4.x moves only connected clients, and a bare pull is none.
+    if !lab.version.starts_with("4.") {
+        let answer = lab.wait(new.pull("Slow", "Split", 0, 30, 1)).unwrap();
+        let next = answer.messages.first().map_or(answer.next_offset, |it| it.queue_offset);
+        assert_eq!(next, 10, "{:?}", answer.status);
+    }
+    lab.until_ready();
+    let advice = format!("store rewind {GROUP}");
+    if ok(lab.host("vm2"), "status").contains(&advice) {
+        println!("{}", ok(lab.host("vm2"), &format!("{advice} --yes")));
+    }
     let said = consumer.wait_with_output().unwrap();
     assert!(said.status.success(), "acknowledged and not received: {}", vm::text(&said));
-    lab.until_ready();
 }
 
 pub fn a_host_that_was_left_out_of_the_vote_is_told_how_to_vote_again(lab: &mut Lab) {
