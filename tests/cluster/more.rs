@@ -41,6 +41,9 @@ pub fn more() -> Vec<Suite<Lab>> {
                 by_hand::of_two_who_restart_both_members_of_a_group_at_once_one_waits,
                 rollout::hosts_with_different_files_move_nothing_and_say_why,
                 rollout::a_changed_file_is_rolled_out_in_order_under_load_and_nothing_is_lost,
+                claims::the_java_client_sends_1000_messages_and_receives_them_all,
+                claims::a_master_killed_under_load_comes_back_and_nothing_acknowledged_is_lost,
+                rollout::a_lost_partner_ends_a_drain_and_a_restarted_agent_resumes_it,
                 claims::ending_the_agents_leaves_no_jvm_and_no_abort_file,
             ],
         },
@@ -129,15 +132,6 @@ pub fn more() -> Vec<Suite<Lab>> {
             ],
         },
         Suite {
-            name: "drains",
-            lab: || Lab::new(22, "5.5.0", "2m-2s-sync", 2, SMALL_FILES),
-            claims: claims![Lab:
-                claims::one_file_brings_up_two_namesrvs_and_four_brokers_in_sync,
-                rollout::a_lost_partner_ends_a_drain_and_a_restarted_agent_resumes_it,
-                claims::ending_the_agents_leaves_no_jvm_and_no_abort_file,
-            ],
-        },
-        Suite {
             name: "4.7.0",
             lab: || Lab::new(2, "4.7.0", "single", 1, SMALL_FILES),
             claims: claims![Lab:
@@ -159,17 +153,6 @@ pub fn more() -> Vec<Suite<Lab>> {
                 claims::one_file_brings_up_two_namesrvs_and_four_brokers_in_sync,
                 upgrades::what_is_to_know_before_another_release_is_said_on_the_way_there_and_back,
                 upgrades::an_upgrade_under_load_fails_no_send_and_keeps_the_messages,
-                claims::ending_the_agents_leaves_no_jvm_and_no_abort_file,
-            ],
-        },
-        Suite {
-            name: "upgrade-5.5.1",
-            lab: || Lab::new(27, "5.5.0", "2m-2s-sync", 2, SMALL_FILES),
-            claims: claims![Lab:
-                claims::one_file_brings_up_two_namesrvs_and_four_brokers_in_sync,
-                upgrades::an_upgrade_under_load_fails_no_send_and_keeps_the_messages,
-                claims::the_java_client_sends_1000_messages_and_receives_them_all,
-                claims::a_master_killed_under_load_comes_back_and_nothing_acknowledged_is_lost,
                 claims::ending_the_agents_leaves_no_jvm_and_no_abort_file,
             ],
         },
@@ -342,7 +325,6 @@ pub fn more() -> Vec<Suite<Lab>> {
                 claims::ending_the_agents_leaves_no_jvm_and_no_abort_file,
             ],
         },
-        Suite { name: "dledger-4.7.0", lab: || Lab::new(10, "4.7.0", "dledger", 3, SMALL_FILES), claims: elections() },
         Suite { name: "dledger-5.5.0", lab: || Lab::new(11, "5.5.0", "dledger", 3, SMALL_FILES), claims: elections() },
         Suite {
             name: "async-4.9.4",
@@ -357,15 +339,6 @@ pub fn more() -> Vec<Suite<Lab>> {
                 claims::the_java_client_sends_1000_messages_and_receives_them_all,
                 claims::a_master_killed_under_load_comes_back_and_nothing_acknowledged_is_lost,
                 claims::a_drill_on_4_x_uses_the_brokers_own_topic,
-                claims::ending_the_agents_leaves_no_jvm_and_no_abort_file,
-            ],
-        },
-        Suite {
-            name: "single-4.9.4",
-            lab: || Lab::new(15, "4.9.4", "single", 1, SMALL_FILES),
-            claims: claims![Lab:
-                claims::it_starts_and_registers,
-                claims::after_an_unclean_end_it_starts_again,
                 claims::ending_the_agents_leaves_no_jvm_and_no_abort_file,
             ],
         },

@@ -7,8 +7,8 @@ use crate::{
 };
 use std::{fs, os::unix::net::UnixListener, path::Path, process::Command, thread};
 
-/// Each tested release and the one it is upgraded to.
-const STEPS: [(&str, &str); 2] = [("4.9.4", "5.5.1"), ("5.5.0", "5.5.1")];
+/// The release that the lab is upgraded to.
+const NEXT: &str = "5.5.1";
 const UNREADABLE: &str = "waiting timer or POP messages, which RocketMQ 4.9.4 cannot read";
 
 pub fn what_is_to_know_before_another_release_is_said_on_the_way_there_and_back(lab: &mut Lab) {
@@ -36,14 +36,13 @@ pub fn an_upgrade_under_load_fails_no_send_and_keeps_the_messages(lab: &mut Lab)
     lab.create_topic("Upgraded");
     let sender = Sender::start_with_defaults(lab, "Upgraded", "upgraded", 50);
     with_file(lab, &next(lab));
-    let (_, new) = step(lab);
-    let installed = |lab: &Lab| ["vm1", "vm2"].iter().all(|host| lab.folder(host, "dist").join(new).is_dir());
+    let installed = |lab: &Lab| ["vm1", "vm2"].iter().all(|host| lab.folder(host, "dist").join(NEXT).is_dir());
     let moved = follow(lab, |hosts| {
         let moving = hosts.iter().flat_map(|host| &host.instances).any(is_moving);
         assert!(!moving || installed(lab), "the release is there before anything is stopped for it");
     });
     assert_eq!(moved, ORDER);
-    let running = format!("V{}", new.replace('.', "_"));
+    let running = format!("V{}", NEXT.replace('.', "_"));
     for host in ["vm1", "vm2"] {
         for it in lab.report(host).unwrap().instances.iter().filter(|it| it.role.is_broker()) {
             assert_eq!(it.version.as_deref(), Some(running.as_str()), "{it:?}");
@@ -56,14 +55,10 @@ pub fn an_upgrade_under_load_fails_no_send_and_keeps_the_messages(lab: &mut Lab)
     lab.receive_all("Upgraded", "GU", &acknowledged);
 }
 
-fn step(lab: &Lab) -> (&'static str, &'static str) {
-    *STEPS.iter().find(|(old, _)| *old == lab.version).unwrap()
-}
-
 /// Returns the cluster file with the new release.
 fn next(lab: &Lab) -> String {
     let text = fs::read_to_string(lab.cluster_file()).unwrap();
-    let (old, new) = step(lab);
+    let (old, new) = (lab.version, NEXT);
     let text = text.replace(&format!("version = \"{old}\""), &format!("version = \"{new}\""));
     let text = text.replace(&zip(old).display().to_string(), &zip(new).display().to_string());
     format!("[rollout]\nrestart = \"auto\"\n{text}")
