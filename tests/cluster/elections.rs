@@ -207,7 +207,8 @@ pub fn a_changed_file_is_rolled_out_with_the_elected_master_last(lab: &mut Lab) 
     let sender = Sender::start(lab, "Elected", "rolled", 50);
     let last = lab.master_of(GROUP);
     let text = fs::read_to_string(lab.cluster_file()).unwrap();
-    rollout::with_file(lab, &text.replace("heap = \"256M\"", "heap = \"264M\""));
+    let text = text.replace("heap = \"256M\"", "heap = \"264M\"").replace("heap = \"512M\"", "heap = \"520M\"");
+    rollout::with_file(lab, &rollout::in_turn(&text));
     let moved = rollout::follow(lab, |_| {});
     assert_eq!(moved.iter().collect::<BTreeSet<_>>().len(), 3, "{moved:?}");
     assert_eq!(moved.last().unwrap(), &format!("{last}/{GROUP}"), "{moved:?}");

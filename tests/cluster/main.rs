@@ -119,9 +119,11 @@ fn all_of_newest() -> Vec<Claim<Lab>> {
             outside::haproxy_routes_away_from_a_name_server_that_is_not_ready_and_back,
             traps::each_host_says_what_the_other_reaches_of_it_and_what_time_it_is_there,
             outside::the_exit_status_of_status_says_whether_clients_can_work,
+            hangs::a_hang_is_named_and_clears_and_nothing_is_restarted_unasked,
+            hangs::a_hang_is_ended_where_that_is_asked_for_and_the_other_member_answers,
         ],
     );
-    claims
+    with_a_stranger(claims)
 }
 
 /// Inserts this claim before the last two, which destroy a slave's history and stop the cluster.
@@ -129,29 +131,6 @@ fn with_a_stranger(mut claims: Vec<Claim<Lab>>) -> Vec<Claim<Lab>> {
     let before = claims.len() - 2;
     let stranger = claims![Lab: traps::a_store_that_a_stranger_uses_is_left_alone_and_the_stranger_named];
     claims.splice(before..before, stranger);
-    claims
-}
-
-/// The claims with the longest waits.
-fn slow() -> Vec<Claim<Lab>> {
-    claims![Lab:
-        claims::one_file_brings_up_two_namesrvs_and_four_brokers_in_sync,
-        traps::a_store_that_a_stranger_uses_is_left_alone_and_the_stranger_named,
-        hangs::a_hang_is_named_and_clears_and_nothing_is_restarted_unasked,
-        hangs::a_hang_is_ended_where_that_is_asked_for_and_the_other_member_answers,
-        claims::ending_the_agents_leaves_no_jvm_and_no_abort_file,
-    ]
-}
-
-/// Claims for groups whose master does not wait for the slave. `more` is added to them.
-fn asynchronous(more: Vec<Claim<Lab>>) -> Vec<Claim<Lab>> {
-    let mut claims = claims![Lab:
-        claims::one_file_brings_up_two_namesrvs_and_four_brokers_in_sync,
-        claims::the_java_client_sends_1000_messages_and_receives_them_all,
-        claims::a_master_killed_under_load_comes_back_and_nothing_acknowledged_is_lost,
-    ];
-    claims.extend(more);
-    claims.extend(claims![Lab: claims::ending_the_agents_leaves_no_jvm_and_no_abort_file]);
     claims
 }
 
@@ -178,6 +157,12 @@ fn elected() -> Vec<Claim<Lab>> {
 /// Inserts this claim after the first. It needs controllers.
 fn with_a_stray_slave(mut claims: Vec<Claim<Lab>>) -> Vec<Claim<Lab>> {
     claims.splice(1..1, claims![Lab: elections::a_slave_that_follows_another_slave_gets_in_sync_again]);
+    claims
+}
+
+/// Inserts this claim after the first. It gives the brokers the heap that the later ones need.
+fn with_stalled_delays(mut claims: Vec<Claim<Lab>>) -> Vec<Claim<Lab>> {
+    claims.splice(1..1, claims![Lab: timers::a_delay_level_without_heap_is_reported_and_runs_with_more]);
     claims
 }
 

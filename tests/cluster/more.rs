@@ -50,10 +50,14 @@ pub fn more() -> Vec<Suite<Lab>> {
         Suite {
             name: "async-5.5.0",
             lab: || Lab::new(12, "5.5.0", "2m-2s-async", 2, bad_change::IN_TURN).with_secret(),
-            claims: asynchronous(claims![Lab:
+            claims: claims![Lab:
+                claims::one_file_brings_up_two_namesrvs_and_four_brokers_in_sync,
+                claims::the_java_client_sends_1000_messages_and_receives_them_all,
+                claims::a_master_killed_under_load_comes_back_and_nothing_acknowledged_is_lost,
                 bad_change::a_change_that_no_broker_starts_with_stops_at_the_first_and_rollback_heals_it,
                 losses::a_drill_after_which_messages_are_missing_counts_them_and_fails,
-            ]),
+                claims::ending_the_agents_leaves_no_jvm_and_no_abort_file,
+            ],
         },
         Suite {
             name: "lone-master",
@@ -80,24 +84,10 @@ pub fn more() -> Vec<Suite<Lab>> {
             ],
         },
         Suite {
-            name: "acl-proxies",
-            lab: acl::two,
-            claims: claims![Lab:
-                acl::without_its_key_nothing_that_needs_one_starts_and_with_it_all_comes_up_in_sync,
-                acl::who_has_no_key_is_refused_and_who_has_it_sends_and_receives,
-                acl::a_slave_gets_the_topics_of_its_master,
-                acl::proxies_serve_clients_with_the_key_and_refuse_others,
-                acl::the_key_is_in_the_files_that_need_it_and_shown_nowhere,
-                acl::a_host_with_another_key_says_that_it_is_refused_and_never_that_a_broker_is_down,
-                claims::ending_the_agents_leaves_no_jvm_and_no_abort_file,
-            ],
-        },
-        Suite {
             name: "4.9.4-all",
             lab: || Lab::new(23, "4.9.4", "2m-2s-sync", 2, SMALL_FILES),
             claims: with_a_stranger(everywhere()),
         },
-        Suite { name: "slow-5.5.0", lab: || Lab::new(21, "5.5.0", "2m-2s-sync", 2, STRICT), claims: slow() },
         Suite {
             name: "controller-all",
             lab: || Lab::new(24, "5.5.0", "controller", 3, elections::CONTROLLERS),
@@ -141,11 +131,7 @@ pub fn more() -> Vec<Suite<Lab>> {
                 claims::ending_the_agents_leaves_no_jvm_and_no_abort_file,
             ],
         },
-        Suite {
-            name: "dledger",
-            lab: || Lab::new(8, "4.9.4", "dledger", 3, "[rollout]\nrestart = \"auto\"\n"),
-            claims: elected(),
-        },
+        Suite { name: "dledger", lab: timers::dledger_lab, claims: with_stalled_delays(elected()) },
         Suite {
             name: "upgrade-4.9.4",
             lab: || Lab::new(16, "4.9.4", "2m-2s-sync", 2, SMALL_FILES).with_timer_wheels(),
@@ -208,10 +194,12 @@ pub fn more() -> Vec<Suite<Lab>> {
             ],
         },
         Suite {
-            name: "one-group-4.9.4",
+            name: "async-4.9.4",
             lab: growth::one_group,
             claims: claims![Lab:
                 growth::namesrvs_and_groups_are_doubled_and_the_first_group_keeps_its_store,
+                claims::the_java_client_sends_1000_messages_and_receives_them_all,
+                claims::a_master_killed_under_load_comes_back_and_nothing_acknowledged_is_lost,
                 claims::ending_the_agents_leaves_no_jvm_and_no_abort_file,
             ],
         },
@@ -258,21 +246,12 @@ pub fn more() -> Vec<Suite<Lab>> {
         Suite { name: "resend-5.5.0", lab: || resend::lab(46, "5.5.0"), claims: resending() },
         Suite { name: "resend-4.9.4", lab: || resend::lab(47, "4.9.4"), claims: resending() },
         Suite {
-            name: "delays",
-            lab: timers::dledger_lab,
-            claims: claims![Lab: timers::a_delay_level_without_heap_is_reported_and_runs_with_more],
-        },
-        Suite {
-            name: "redeliveries",
-            lab: timers::pop_lab,
-            claims: claims![Lab: claims::it_starts_and_registers, timers::too_little_memory_for_redeliveries_is_reported_and_the_default_has_enough],
-        },
-        Suite {
             name: "timers",
             lab: timers::lab,
             claims: claims![Lab:
                 claims::it_starts_and_registers,
                 timers::a_timer_without_memory_is_reported_and_runs_with_the_default,
+                timers::too_little_memory_for_redeliveries_is_reported_and_the_default_has_enough,
                 claims::ending_the_agents_leaves_no_jvm_and_no_abort_file,
             ],
         },
@@ -288,9 +267,10 @@ pub fn more() -> Vec<Suite<Lab>> {
         },
         Suite {
             name: "embedded",
-            lab: || Lab::new(18, "5.5.0", "controller", 3, elections::EMBEDDED),
+            lab: || Lab::new(18, "5.5.0", "controller", 3, elections::CONTROLLERS),
             claims: claims![Lab:
                 elections::one_file_brings_up_a_group_that_elects_its_master,
+                elections::controllers_move_into_the_namesrvs_and_lose_no_message,
                 elections::losing_the_masters_host_elects_another_and_loses_no_message,
                 elections::the_namesrv_with_the_leading_controller_restarts_last,
                 elections::controllers_leave_the_namesrvs_when_their_data_was_moved_and_not_before,
@@ -299,15 +279,6 @@ pub fn more() -> Vec<Suite<Lab>> {
         },
         Suite { name: "tls", lab: || tls::enforcing("5.5.0"), claims: tls_only() },
         Suite { name: "tls-4.9.4", lab: || tls::enforcing("4.9.4"), claims: tls_only() },
-        Suite {
-            name: "embedding",
-            lab: || Lab::new(20, "5.5.0", "controller", 3, elections::CONTROLLERS),
-            claims: claims![Lab:
-                elections::one_file_brings_up_a_group_that_elects_its_master,
-                elections::controllers_move_into_the_namesrvs_and_lose_no_message,
-                claims::ending_the_agents_leaves_no_jvm_and_no_abort_file,
-            ],
-        },
         Suite {
             name: "tls-rollout",
             lab: tls::speaking,
@@ -327,11 +298,6 @@ pub fn more() -> Vec<Suite<Lab>> {
         },
         Suite { name: "dledger-5.5.0", lab: || Lab::new(11, "5.5.0", "dledger", 3, SMALL_FILES), claims: elections() },
         Suite {
-            name: "async-4.9.4",
-            lab: || Lab::new(13, "4.9.4", "2m-2s-async", 2, SMALL_FILES),
-            claims: asynchronous(Vec::new()),
-        },
-        Suite {
             name: "multi-master-4.9.4",
             lab: || Lab::new(14, "4.9.4", "multi-master", 2, SMALL_FILES),
             claims: claims![Lab:
@@ -348,6 +314,10 @@ pub fn more() -> Vec<Suite<Lab>> {
             claims: claims![Lab:
                 acl::without_its_key_nothing_that_needs_one_starts_and_with_it_all_comes_up_in_sync,
                 acl::who_has_no_key_is_refused_and_who_has_it_sends_and_receives,
+                acl::a_slave_gets_the_topics_of_its_master,
+                acl::proxies_serve_clients_with_the_key_and_refuse_others,
+                acl::the_key_is_in_the_files_that_need_it_and_shown_nowhere,
+                acl::a_host_with_another_key_says_that_it_is_refused_and_never_that_a_broker_is_down,
                 acl::a_user_of_the_file_may_do_what_it_says_and_nothing_else,
                 acl::a_slave_that_starts_on_an_empty_store_gets_the_users_of_the_others,
                 online::a_changed_key_is_taken_by_brokers_that_run_on,

@@ -119,7 +119,7 @@ pub fn hosts_with_different_files_move_nothing_and_say_why(lab: &mut Lab) {
 }
 
 /// Returns a cluster file with which the agents restart instances themselves.
-fn in_turn(text: &str) -> String {
+pub fn in_turn(text: &str) -> String {
     let rollout = if text.contains("[rollout]") { "" } else { "[rollout]\nrestart = \"auto\"\n" };
     format!("{rollout}{text}")
 }
