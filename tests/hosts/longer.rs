@@ -92,15 +92,6 @@ pub fn stories() -> Vec<Suite<Lab>> {
             ],
         },
         Suite {
-            name: "bare-hosts",
-            lab: || Lab::new("bookworm", "5.5.0", "2m-2s-sync", &["vm1", "vm2"]),
-            claims: claims![Lab:
-                joining::two_bare_hosts_become_a_cluster_with_one_command_on_each,
-                bring_up::a_client_sends_and_receives,
-                bring_up::stopping_the_hosts_leaves_no_abort_file,
-            ],
-        },
-        Suite {
             name: "acting",
             lab: || Lab::new("bookworm", "5.5.0", "2m-2s-sync", &["vm1", "vm2"]).with_optimised_brokers(),
             claims: claims![Lab:
@@ -136,7 +127,8 @@ pub fn stories() -> Vec<Suite<Lab>> {
             name: "given-up",
             lab: || Lab::new("bookworm", "5.5.0", "2m-2s-sync", &["vm1", "vm2"]),
             claims: claims![Lab:
-                bring_up::the_package_and_one_file_bring_up_four_brokers_in_sync,
+                joining::two_bare_hosts_become_a_cluster_with_one_command_on_each,
+                bring_up::a_client_sends_and_receives,
                 given_up::limits_of_the_brokers_hold_at_once_and_restart_nothing,
                 power::a_lost_host_costs_the_clients_of_sync_masters_some_seconds,
                 given_up::a_master_whose_store_was_deleted_does_not_start_on_an_empty_one,

@@ -35,12 +35,6 @@ fn rolling(lab: Lab) -> Lab {
 
 pub fn suites() -> Vec<Suite<Lab>> {
     vec![
-        suite!(
-            "users",
-            readme("5.5.0").with_access_control(),
-            users::a_slave_with_other_users_is_named_and_is_not_made_master,
-            users::a_resync_and_a_switchover_keep_users_and_enable_none,
-        ),
         Suite {
             name: "users-elected",
             lab: || {
@@ -55,10 +49,12 @@ pub fn suites() -> Vec<Suite<Lab>> {
             ],
         },
         Suite {
-            name: "closed",
+            name: "users",
             lab: || readme("5.5.0"),
             claims: claims![Lab:
                 joining::a_cluster_of_init_with_acl_admits_only_those_with_its_key,
+                users::a_slave_with_other_users_is_named_and_is_not_made_master,
+                users::a_resync_and_a_switchover_keep_users_and_enable_none,
                 bring_up::stopping_the_hosts_leaves_no_abort_file,
             ],
         },

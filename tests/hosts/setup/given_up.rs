@@ -2,18 +2,16 @@
 
 use crate::{
     lab::Lab,
-    one_file::{apply, share_a_secret},
+    one_file::{FILE, apply},
     real::{LONG, poll},
 };
-use std::fs;
 
 const UNIT: &str = "rocketmq-broker-a";
 
 /// They hold for the processes that run.
 pub fn limits_of_the_brokers_hold_at_once_and_restart_nothing(lab: &mut Lab) {
-    share_a_secret(lab);
     let before = lab.pids();
-    let text = fs::read_to_string(lab.cluster_file()).unwrap();
+    let text = lab.vms[0].read(FILE);
     let limits = "limits = { memory = \"3G\", cpu = \"300%\", cpu_weight = 200 }\n";
     apply(&lab.vms[0], &text.replacen("[broker]\n", &format!("[broker]\n{limits}"), 1));
     for vm in &lab.vms {

@@ -7,6 +7,7 @@ use crate::{
     real::zip,
     vm::Vm,
 };
+use rocketmq_agent::rocketmq::remoting::Credential;
 use std::{fs, os::unix::fs::PermissionsExt, path::Path, time::Instant};
 
 const RELEASE: &str = "/opt/rocketmq.zip";
@@ -126,4 +127,6 @@ pub fn a_cluster_of_init_with_acl_admits_only_those_with_its_key(lab: &mut Lab) 
     lab.vms[1].ok(&["rocketmq-agent", "smoke"]);
     let key = lab.vms[1].read("etc/rocketmq-agent/acl.key");
     assert!(lab.vms.iter().all(|vm| !vm.ok(&["journalctl", "--no-pager"]).contains(key.trim())));
+    lab.client.sign_as(Some(Credential::new("rocketmq-admin", key.trim())));
+    lab.wait(lab.broker("vm2", "broker-b").config()).unwrap();
 }
