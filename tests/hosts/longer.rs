@@ -137,15 +137,6 @@ pub fn stories() -> Vec<Suite<Lab>> {
         },
         several::suite(),
         Suite {
-            name: "three-hosts",
-            lab: || Lab::new("bookworm", "5.5.0", "2m-2s-sync", &["vm1", "vm2", "vm3"]),
-            claims: claims![Lab:
-                majority::three_hosts_with_brokers_come_up_in_sync,
-                majority::a_lost_master_is_followed_by_its_slave_while_two_of_three_decide,
-                bring_up::stopping_the_hosts_leaves_no_abort_file,
-            ],
-        },
-        Suite {
             name: "debian-13",
             lab: || Lab::new("trixie", "5.5.0", "single", &["vm1"]),
             claims: claims![Lab:
@@ -272,17 +263,10 @@ pub fn repairs() -> Vec<Suite<Lab>> {
             claims: claims![Lab:
                 losses_elected::the_package_and_one_file_bring_up_a_group_that_elects_its_master,
                 losses_elected::a_group_of_controllers_whose_hosts_lose_their_power_keeps_what_was_acknowledged,
-                bring_up::stopping_the_hosts_leaves_no_abort_file,
-            ],
-        },
-        Suite {
-            name: "losses-members",
-            lab: losses_elected::lab,
-            claims: claims![Lab:
-                losses_elected::the_package_and_one_file_bring_up_a_group_that_elects_its_master,
                 losses_elected::the_last_member_in_sync_fetches_its_lost_tail_from_a_running_one,
                 losses_elected::a_lost_tail_is_fetched_from_a_running_member_whose_agent_is_silent,
                 losses_elected::a_few_messages_reach_the_disks_before_all_hosts_lose_their_power,
+                bring_up::stopping_the_hosts_leaves_no_abort_file,
             ],
         },
         Suite {
@@ -291,6 +275,7 @@ pub fn repairs() -> Vec<Suite<Lab>> {
             claims: claims![Lab:
                 losses_elected::the_package_and_one_file_bring_up_a_group_that_elects_its_master,
                 losses_elected::a_dledger_group_whose_hosts_lose_their_power_serves_again,
+                addresses::dledger_starts_nothing_at_new_addresses_until_all_hosts_move,
                 bring_up::stopping_the_hosts_leaves_no_abort_file,
             ],
         },

@@ -25,27 +25,17 @@ fn lab() -> Lab {
 }
 
 pub fn suites() -> Vec<Suite<Lab>> {
-    vec![
-        Suite {
-            name: "quiet-voters",
-            lab,
-            claims: claims![Lab:
-                losses_elected::the_package_and_one_file_bring_up_a_group_that_elects_its_master,
-                voters::a_lost_host_of_a_quiet_group_is_replaced_without_a_restart_by_hand,
-                bring_up::stopping_the_hosts_leaves_no_abort_file,
-            ],
-        },
-        Suite {
-            name: "voters",
-            lab,
-            claims: claims![Lab:
-                losses_elected::the_package_and_one_file_bring_up_a_group_that_elects_its_master,
-                voters::an_emptied_member_elects_nobody_who_lacks_messages,
-                voters::a_lost_host_is_replaced_and_its_successor_counts_once_it_replicates,
-                bring_up::stopping_the_hosts_leaves_no_abort_file,
-            ],
-        },
-    ]
+    vec![Suite {
+        name: "voters",
+        lab,
+        claims: claims![Lab:
+            losses_elected::the_package_and_one_file_bring_up_a_group_that_elects_its_master,
+            voters::a_lost_host_of_a_quiet_group_is_replaced_without_a_restart_by_hand,
+            voters::an_emptied_member_elects_nobody_who_lacks_messages,
+            voters::a_lost_host_is_replaced_and_its_successor_counts_once_it_replicates,
+            bring_up::stopping_the_hosts_leaves_no_abort_file,
+        ],
+    }]
 }
 
 /// Two members acknowledge messages. Then one of them is off, the other is emptied, and the third one returns.
@@ -75,32 +65,33 @@ pub fn an_emptied_member_elects_nobody_who_lacks_messages(lab: &mut Lab) {
 pub fn a_lost_host_is_replaced_and_its_successor_counts_once_it_replicates(lab: &mut Lab) {
     share_a_secret(lab);
     let sender = Sender::start_with_defaults(lab, "Kept", "replaced", 20);
-    lab.vm("vm3").power_off();
-    lab.lose("vm3");
+    let lost = lab.vms[2].name;
+    lab.vm(lost).power_off();
+    lab.lose(lost);
     let copies = |lab: &Lab| lab.instance(lab.master_of(GROUP), GROUP).ok().and_then(|it| it.access.copies);
     until(LONG, "two members serve", || copies(lab) == Some(2) && lab.in_role(GROUP, Role::Slave).len() == 1);
-    let said = ok(lab.host("vm1"), "host replace vm3 vm4 --address 10.77.0.4 --yes --accept-loss");
+    let said = ok(lab.host("vm1"), &format!("host replace {lost} vm5 --address 10.77.0.5 --yes --accept-loss"));
     println!("{said}");
     assert!(said.contains("takes no sends meanwhile"), "{said}");
-    let invited = ok(lab.host("vm1"), "invite vm4");
-    lab.another("vm4").ok(&["sh", "-c", invited.lines().next().unwrap()]);
+    let invited = ok(lab.host("vm1"), "invite vm5");
+    lab.another("vm5").ok(&["sh", "-c", invited.lines().next().unwrap()]);
     until(LONG * 2, "the new member replicates", || {
-        let is_listed = lab.instance("vm4", GROUP).is_ok_and(|it| it.role != Role::Member);
+        let is_listed = lab.instance("vm5", GROUP).is_ok_and(|it| it.role != Role::Member);
         let counts =
             ["vm1", "vm2"].iter().any(|host| lab.instance(host, GROUP).is_ok_and(|it| it.access.copies == Some(3)));
         assert!(
-            !counts || is_listed || lab.instance("vm4", GROUP).unwrap().max_offset > Some(0),
+            !counts || is_listed || lab.instance("vm5", GROUP).unwrap().max_offset > Some(0),
             "it counts too early"
         );
         counts && is_listed
     });
-    lab.has_namesrv("vm4");
+    lab.has_namesrv("vm5");
     lab.until_ready();
     sender.until_acknowledged(20);
     let (all, sent) = (sender.acknowledged().1, sender.stop());
     println!("  {} of {all} sends were acknowledged", sent.len());
     lab.receive_all("Kept", "AfterTheLoss", &sent);
-    lab.vms.retain(|vm| vm.name != "vm3");
+    lab.vms.retain(|vm| vm.name != lost);
 }
 
 pub fn a_lost_host_of_a_quiet_group_is_replaced_without_a_restart_by_hand(lab: &mut Lab) {

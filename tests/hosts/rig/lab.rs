@@ -185,9 +185,9 @@ impl Lab {
         });
     }
 
-    /// Adds a host with the package installed.
+    /// Adds a host with the package installed. Its address ends in the number of its name.
     pub fn another(&mut self, name: &'static str) -> &mut Vm {
-        let address = Ipv4Addr::new(10, 77, 0, self.vms.len() as u8 + 1);
+        let address = Ipv4Addr::new(10, 77, 0, name.trim_start_matches("vm").parse().unwrap());
         let mut vm = Vm::new(&self.cluster.dir, name, address, &self.debian);
         install(&mut vm, &package());
         self.cluster.hosts.push((name, (address, 9877).into()));

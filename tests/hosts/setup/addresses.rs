@@ -100,9 +100,7 @@ pub fn a_host_that_has_lost_its_address_moves_by_the_advised_command(lab: &mut L
 }
 
 pub fn dledger_starts_nothing_at_new_addresses_until_all_hosts_move(lab: &mut Lab) {
-    lab.install_everywhere();
     share_a_secret(lab);
-    lab.create_topic("Kept");
     lab.vms.iter().for_each(|vm| drop(vm.ok(&["systemctl", "disable", "rocketmq-agent"])));
     let mut sent = boot_elsewhere(lab);
     never(Duration::from_secs(5), "a unit starts without its agent", || !lab.vms.iter().all(runs_no_jvm));

@@ -28,10 +28,6 @@ pub fn suites() -> Vec<Suite<Lab>> {
     fn readme(version: &'static str) -> Lab {
         Lab::of_the_readme(version, "2m-2s-sync").with_sections("[rollout]\nrestart = \"auto\"\n").of_chosen_release()
     }
-    let dledger = || {
-        Lab::new("bookworm", "4.9.4", "dledger", &["vm1", "vm2", "vm3"])
-            .edited(|file| file.replace("[cluster]\n", "[cluster]\ngroups = 1\n"))
-    };
     vec![
         suite!(
             "clones",
@@ -53,11 +49,6 @@ pub fn suites() -> Vec<Suite<Lab>> {
             addresses::both_hosts_boot_with_new_addresses_and_keep_their_messages,
             addresses::a_host_that_has_lost_its_address_moves_by_the_advised_command,
         ),
-        Suite {
-            name: "addresses-dledger",
-            lab: dledger,
-            claims: claims![Lab: addresses::dledger_starts_nothing_at_new_addresses_until_all_hosts_move],
-        },
     ]
 }
 
