@@ -1,6 +1,6 @@
 //! The suites of `make more`, beside those of two faults.
 
-use super::*;
+use super::{aged::due, clients::locks, *};
 
 /// Other releases, modes and distributions, and slow stories.
 pub fn stories() -> Vec<Suite<Lab>> {
@@ -97,6 +97,7 @@ pub fn stories() -> Vec<Suite<Lab>> {
             claims: claims![Lab:
                 bring_up::the_package_and_one_file_bring_up_four_brokers_in_sync,
                 acting::acting_slaves_are_rolled_out_and_no_send_fails,
+                due::a_restart_beside_an_acting_slave_loses_no_timer,
                 acting::a_killed_master_with_an_acting_slave_registers_again,
                 acting::a_slave_stands_in_for_a_lost_master_until_it_is_back,
                 bring_up::stopping_the_hosts_leaves_no_abort_file,
@@ -197,15 +198,6 @@ pub fn repairs() -> Vec<Suite<Lab>> {
             ],
         },
         Suite {
-            name: "timer-wheel",
-            lab: || Lab::new("bookworm", "5.5.0", "single", &["vm1"]).with_timers(),
-            claims: claims![Lab:
-                bring_up::the_package_and_one_file_bring_up_a_single_broker,
-                timers::timer_messages_are_delivered_although_their_records_are_lost,
-                bring_up::stopping_the_hosts_leaves_no_abort_file,
-            ],
-        },
-        Suite {
             name: "boundary",
             lab: || Lab::new("bullseye", "5.5.0", "single", &["vm1"]),
             claims: claims![Lab:
@@ -226,16 +218,15 @@ pub fn repairs() -> Vec<Suite<Lab>> {
                 bring_up::stopping_the_hosts_leaves_no_abort_file,
             ],
         },
-        Suite {
-            name: "losses-of-4.9.4",
-            lab: || Lab::new("bookworm", "4.9.4", "2m-2s-sync", &["vm1", "vm2"]),
-            claims: claims![Lab:
-                bring_up::the_package_and_one_file_bring_up_four_brokers_in_sync,
-                losses::a_rebuilt_queue_survives_the_next_loss_of_power,
-                power::what_was_acknowledged_survives_hosts_that_lose_their_power,
-                bring_up::stopping_the_hosts_leaves_no_abort_file,
-            ],
-        },
+        two_faults::suite!(
+            "sync-4.9.4",
+            Lab::new("bookworm", "4.9.4", "2m-2s-sync", &["vm1", "vm2"]).with_roll_outs().of_chosen_release(),
+            clones::the_commands_of_clones_leave_the_originals_whole,
+            locks::a_namesrv_that_shuts_the_brokers_out_is_taken_back,
+            losses::a_rebuilt_queue_survives_the_next_loss_of_power,
+            power::what_was_acknowledged_survives_hosts_that_lose_their_power,
+            locks::access_control_is_taken_back_half_way,
+        ),
         Suite {
             name: "losses-of-both",
             lab: || {

@@ -107,7 +107,6 @@ pub fn of_members() -> Vec<Suite<Lab>> {
             readme(),
             stores::a_store_from_an_older_copy_does_not_start_as_master_while_the_slave_is_off
         ),
-        suite!("dispatch", readme(), stores::a_master_that_fills_no_queues_after_a_full_disk_says_what_to_type),
         suite!(
             "diverged",
             readme(),

@@ -3,7 +3,7 @@
 //! `RELEASE=COMMIT` runs the claims on a released package.
 
 mod grpc;
-mod locks;
+pub mod locks;
 pub mod users;
 
 use crate::{
@@ -16,7 +16,6 @@ use crate::{
     two_faults::suite,
 };
 
-const AUTO: &str = "[rollout]\nrestart = \"auto\"\n";
 /// The options of instances that use TLS, and accept plain text too.
 const SPEAKS: &str = "java_options = [\"-XX:TieredStopAtLevel=1\", \"-Dtls.enable=true\"]\n";
 
@@ -26,11 +25,6 @@ fn readme(version: &'static str) -> Lab {
 
 fn with_proxies(lab: Lab) -> Lab {
     lab.with_sections(&format!("[proxy]\nheap = \"192M\"\n{SHORT_LIVED}"))
-}
-
-/// Puts sections before the hosts, so that the keys of `[broker]` stay together.
-fn rolling(lab: Lab) -> Lab {
-    lab.edited(|file| format!("{AUTO}{file}"))
 }
 
 pub fn suites() -> Vec<Suite<Lab>> {
@@ -70,17 +64,15 @@ pub fn suites() -> Vec<Suite<Lab>> {
             grpc::a_proxy_keeps_its_routes_unless_all_namesrvs_restart_together,
             grpc::without_acting_slaves_the_drain_and_the_proxy_say_who_cannot_read,
         ),
-        suite!("locks-acl", rolling(with_proxies(readme("5.5.0"))), locks::access_control_goes_on_and_off_again),
         suite!(
-            "locks-tls",
-            rolling(with_proxies(readme("5.5.0"))).edited(|file| file.replace(SHORT_LIVED, SPEAKS)),
-            locks::enforced_tls_that_nobody_confirms_is_taken_back,
+            "locks-acl",
+            with_proxies(readme("5.5.0")).with_roll_outs(),
+            locks::access_control_goes_on_and_off_again
         ),
         suite!(
-            "locks-4.9.4",
-            rolling(readme("4.9.4")),
-            locks::a_namesrv_that_shuts_the_brokers_out_is_taken_back,
-            locks::access_control_is_taken_back_half_way,
+            "locks-tls",
+            with_proxies(readme("5.5.0")).with_roll_outs().edited(|file| file.replace(SHORT_LIVED, SPEAKS)),
+            locks::enforced_tls_that_nobody_confirms_is_taken_back,
         ),
     ]
 }

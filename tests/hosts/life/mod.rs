@@ -10,6 +10,7 @@ use crate::{
     joining,
     lab::Lab,
     real::runner::{Suite, claims},
+    timers,
     two_faults::suite,
     vm::Vm,
 };
@@ -49,6 +50,7 @@ pub fn suites() -> Vec<Suite<Lab>> {
             },
             claims: claims![Lab:
                 bring_up::the_package_and_one_file_bring_up_a_single_broker,
+                timers::timer_messages_are_delivered_although_their_records_are_lost,
                 clocks::a_start_waits_for_a_silent_time_server_and_goes_on,
                 clocks::a_person_confirms_the_clock_of_a_single_host,
                 mishaps::noexec_is_named_before_and_after_it_stops_a_broker,

@@ -8,6 +8,7 @@ mod updates;
 pub mod witness;
 
 use crate::{
+    addresses,
     aged::rewinds,
     bring_up, failover, joining,
     lab::Lab,
@@ -62,30 +63,23 @@ pub fn suites() -> Vec<Suite<Lab>> {
                 bring_up::stopping_the_hosts_leaves_no_abort_file,
             ],
         },
-        suite!("voter-off", readme("5.5.0"), witness::explain_names_the_way_to_go_on_without_a_majority),
-        suite!(
-            "lost-slave",
-            readme("5.5.0"),
-            slaves::a_master_goes_on_before_rocketmq_gives_its_silent_slave_up,
-            slaves::pauses_of_two_seconds_lower_nothing,
-            slaves::a_master_does_not_wait_for_a_slave_that_was_stopped,
-            slaves::client_options_spare_sends_when_a_host_is_lost,
-        ),
         suite!(
             "saturation",
             sends::lab(readme("5.5.0").with_optimised_brokers()),
             sends::saturation_changes_no_state_and_lowers_no_master
         ),
         suite!(
-            "needrestart",
-            Lab::new("patched", "5.5.0", "2m-2s-sync", &["vm1", "vm2"]),
-            updates::needrestart_restarts_no_instance_after_an_update_of_libc
-        ),
-        suite!(
             "updates",
-            readme("5.5.0").with_sections("[rollout]\nrestart = \"auto\"\n"),
+            Lab::of_root("patched", "5.5.0", "2m-2s-sync", &["vm1", "vm2"]).with_roll_outs().of_chosen_release(),
+            slaves::a_master_goes_on_before_rocketmq_gives_its_silent_slave_up,
+            slaves::pauses_of_two_seconds_lower_nothing,
+            slaves::a_master_does_not_wait_for_a_slave_that_was_stopped,
+            slaves::client_options_spare_sends_when_a_host_is_lost,
+            updates::needrestart_restarts_no_instance_after_an_update_of_libc,
             updates::a_broker_finds_a_moved_jdk_after_a_crash_and_after_a_boot,
             updates::a_replaced_libc_is_named_and_restarts_instances_only_with_the_key,
+            addresses::both_hosts_boot_with_new_addresses_and_keep_their_messages,
+            addresses::a_host_that_has_lost_its_address_moves_by_the_advised_command,
         ),
     ]
 }

@@ -72,7 +72,6 @@ pub fn a_host_joins_that_only_votes(lab: &mut Lab) {
 /// The third host only votes. With two hosts, vm1's master would go on alone.
 pub fn explain_names_the_way_to_go_on_without_a_majority(lab: &mut Lab) {
     lab.create_topic(TOPIC);
-    a_host_joins_that_only_votes(lab);
     ["vm3", "vm2"].iter().for_each(|host| lab.vm(host).vanish());
     let command = poll(LONG, "explain has the command", || {
         let said = vm::text(&lab.host("vm1").exec(&["rocketmq-agent", "explain"]));

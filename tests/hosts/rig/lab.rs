@@ -76,7 +76,12 @@ impl Lab {
 
     /// Does the same for any hosts.
     pub fn with_defaults(version: &'static str, mode: &str, names: &[&'static str]) -> Self {
-        Self::new("bookworm", version, mode, names).edited(|file| file.replace(&SMALL[DATA_KEY.len()..], ""))
+        Self::of_root("bookworm", version, mode, names)
+    }
+
+    /// Does the same for any root of `roots.sh`.
+    pub fn of_root(debian: &str, version: &'static str, mode: &str, names: &[&'static str]) -> Self {
+        Self::new(debian, version, mode, names).edited(|file| file.replace(&SMALL[DATA_KEY.len()..], ""))
     }
 
     pub fn edited(self, edit: impl FnOnce(String) -> String) -> Self {
@@ -141,6 +146,11 @@ impl Lab {
         let file = fs::read_to_string(self.cluster_file()).unwrap().replace(SHORT_LIVED, "").replace(IDLE, "");
         fs::write(self.cluster_file(), file).unwrap();
         self.with_sections("[rollout]\nrestart = \"auto\"\n")
+    }
+
+    /// Lets the agents roll changes out, as the file of `init` does. The keys of `[broker]` stay together.
+    pub fn with_roll_outs(self) -> Self {
+        self.edited(|file| format!("[rollout]\nrestart = \"auto\"\n{file}"))
     }
 
     /// Lets slaves stand in for lost masters.

@@ -1,10 +1,10 @@
 //! Tests that copies of the VMs cannot touch the cluster, and follows docs/operate/clone.md.
 
 use crate::{
-    addresses::{self, agent, runs_no_jvm, set_address, until_quarantined},
+    addresses::{agent, runs_no_jvm, set_address, until_quarantined},
     bring_up, clones, joining,
     lab::{Lab, released_package},
-    one_file::{self, FILE, SECRET, apply, apply_with, generation},
+    one_file::{FILE, SECRET, apply, apply_with, generation},
     real::{
         LONG, RunningCluster,
         runner::{Suite, claims},
@@ -25,31 +25,12 @@ const DESTROY: &str = "cluster destroy --delete-data DefaultCluster --yes --forc
 const RECEIVERS: &str = "etc/rocketmq-agent/notify.toml";
 
 pub fn suites() -> Vec<Suite<Lab>> {
-    fn readme(version: &'static str) -> Lab {
-        Lab::of_the_readme(version, "2m-2s-sync").with_sections("[rollout]\nrestart = \"auto\"\n").of_chosen_release()
-    }
-    vec![
-        suite!(
-            "clones",
-            readme("5.5.0"),
-            clones::clones_leave_the_loaded_originals_whole_and_become_a_cluster,
-            clones::a_clone_is_refused_while_its_original_is_off_or_gets_its_address_late,
-        ),
-        suite!(
-            "clones-witness",
-            readme("5.5.0"),
-            one_file::with_one_secret_and_a_witness_three_hosts_keep_one_file,
-            clones::the_commands_of_clones_leave_the_originals_whole,
-            clones::behind_nat_the_host_commits_and_its_clone_stops,
-        ),
-        suite!("clones-4.9.4", readme("4.9.4"), clones::the_commands_of_clones_leave_the_originals_whole),
-        suite!(
-            "addresses",
-            readme("5.5.0"),
-            addresses::both_hosts_boot_with_new_addresses_and_keep_their_messages,
-            addresses::a_host_that_has_lost_its_address_moves_by_the_advised_command,
-        ),
-    ]
+    vec![suite!(
+        "clones",
+        Lab::of_the_readme("5.5.0", "2m-2s-sync").with_sections("[rollout]\nrestart = \"auto\"\n").of_chosen_release(),
+        clones::clones_leave_the_loaded_originals_whole_and_become_a_cluster,
+        clones::a_clone_is_refused_while_its_original_is_off_or_gets_its_address_late,
+    )]
 }
 
 /// Running copies of the first hosts, from 10.77.0.11 on.

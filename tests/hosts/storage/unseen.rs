@@ -2,19 +2,19 @@
 
 use crate::{
     aged::past::{GROUP, create, delete, delivers, is_acknowledged, queue, send, until_members_agree},
-    bring_up,
+    bring_up, clones,
     commit_logs::{Log, logs_agree},
     drains, joining,
     lab::Lab,
     members::member,
     operations::ok,
-    patching::{of_4x, witness},
+    patching::witness,
     real::{
         LONG,
         runner::{Suite, claims},
         until,
     },
-    released,
+    released, stores,
     two_faults::suite,
     unseen,
     vm::{DATA, Vm},
@@ -26,14 +26,21 @@ fn readme() -> Lab {
 
 pub fn suites() -> Vec<Suite<Lab>> {
     vec![
-        suite!("late-disk", readme(), unseen::a_tail_on_a_disk_that_mounts_late_is_delivered_again),
-        suite!("late-disk-4.9.4", of_4x(), unseen::a_tail_on_a_disk_that_fstab_lacks_is_delivered_again),
+        suite!(
+            "late-disk",
+            readme(),
+            stores::a_master_that_fills_no_queues_after_a_full_disk_says_what_to_type,
+            unseen::a_tail_on_a_disk_that_mounts_late_is_delivered_again
+        ),
         suite!(
             "unseen-witness",
-            readme(),
+            readme().with_roll_outs(),
             witness::a_host_joins_that_only_votes,
             drains::a_host_whose_agent_is_stopped_is_not_released_while_its_master_serves,
+            clones::the_commands_of_clones_leave_the_originals_whole,
             unseen::a_tail_on_a_disk_that_mounts_late_is_delivered_again,
+            clones::behind_nat_the_host_commits_and_its_clone_stops,
+            witness::explain_names_the_way_to_go_on_without_a_majority,
         ),
         suite!(
             "lost-queue",

@@ -17,6 +17,7 @@ use crate::{
     operations::ok,
     real::runner::{Suite, claims},
     two_faults::suite,
+    unseen,
 };
 use serde_json::Value;
 
@@ -72,6 +73,7 @@ pub fn suites() -> Vec<Suite<Lab>> {
         suite!(
             "errors-4.9.4",
             lab("4.9.4"),
+            unseen::a_tail_on_a_disk_that_fstab_lacks_is_delivered_again,
             errors::explain_names_the_cause_of_the_usual_mistakes,
             errors::explain_leads_from_a_refused_send_to_the_full_disk,
             busy::a_busy_master_blames_the_rate_of_a_flood,
