@@ -1,7 +1,7 @@
 //! The suites in which a second event meets a first one. They run the README's cluster, and their claims share it. A claim
 //! that moves a master or a host is the last of its suite.
 
-use super::*;
+use super::{truth::brokers, *};
 
 /// Returns a suite that makes a cluster with `init` and `join`, checks these claims, and shuts the hosts down.
 macro_rules! suite {
@@ -40,7 +40,6 @@ pub fn of_power() -> Vec<Suite<Lab>> {
             tasks::an_unreadable_rewind_fences_its_master_until_a_person_dismisses_it,
             tasks::the_support_archive_has_a_success_of_every_task,
         ),
-        suite!("ahead", readme().with_timers(), alone::a_consumer_that_read_what_only_the_master_had_misses_nothing),
         suite!(
             "ahead-4.9.4",
             // A sync master of 4.x acknowledges nothing that only it has.
@@ -129,7 +128,13 @@ pub fn of_members() -> Vec<Suite<Lab>> {
             one_file::with_one_secret_and_a_witness_three_hosts_keep_one_file,
             one_master::a_master_that_acknowledged_alone_stops_when_it_is_cut_off,
         ),
-        suite!("planned", readme().with_timers(), planned::a_switchover_and_a_rebalance_fail_only_ordered_sends),
+        suite!(
+            "planned",
+            readme().with_timers(),
+            planned::a_switchover_and_a_rebalance_fail_only_ordered_sends,
+            alone::a_consumer_that_read_what_only_the_master_had_misses_nothing,
+            operations::the_replacement_of_a_running_host_outlives_its_command_and_both_agents
+        ),
         suite!(
             "from-de5c657e",
             Lab::new("bookworm", "5.5.0", "2m-2s-sync", &["vm1", "vm2"]).of_release("de5c657e"),
@@ -163,6 +168,11 @@ pub fn of_operations() -> Vec<Suite<Lab>> {
             readme(),
             operations::clients_send_again_after_the_undrain_beside_a_lost_host,
             operations::an_undrain_ends_without_its_command_when_the_host_is_in_sync,
+            operations::an_added_group_gets_its_topics_although_a_host_is_lost_meanwhile,
+            operations::a_removal_waits_for_consumers_and_can_be_taken_back,
+            operations::a_group_whose_brokers_are_stopping_gets_its_senders_back_when_it_is_ready,
+            operations::a_removal_outlives_its_command_other_commits_and_a_lost_host,
+            operations::an_added_host_serves_although_its_join_is_killed_and_a_host_is_lost,
         ),
         suite!(
             "conversion",
@@ -173,34 +183,25 @@ pub fn of_operations() -> Vec<Suite<Lab>> {
             conversion::the_cluster_goes_back_with_its_present_masters,
             conversion::the_cluster_gets_controllers_a_second_time,
         ),
-        suite!("overrule", readme(), operations::one_command_chooses_a_side_after_promotions_on_both_sides),
-        suite!(
-            "hand-over",
-            readme(),
-            operations::the_replacement_of_a_running_host_outlives_its_command_and_both_agents
-        ),
         suite!(
             "hand-over-lost",
             readme(),
             operations::the_replacement_of_a_running_host_survives_the_loss_of_that_host
         ),
         suite!("heir", readme(), operations::a_promoted_slave_stops_waiting_for_an_old_master_whose_host_is_replaced),
-        suite!("add-host", readme(), operations::an_added_host_serves_although_its_join_is_killed_and_a_host_is_lost),
         suite!(
             "downgrade",
             Lab::of_the_readme("5.5.1", "2m-2s-sync"),
             downgrades::a_crash_takes_no_broker_with_timer_messages_back_to_4_x,
         ),
-        suite!("upgrade", readme(), operations::an_upgrade_ends_without_its_command),
-        suite!("upgrade-lost", readme(), operations::a_promotion_interrupts_an_upgrade_which_can_be_typed_again),
         suite!(
-            "groups",
+            "upgrade",
             readme(),
-            operations::an_added_group_gets_its_topics_although_a_host_is_lost_meanwhile,
-            operations::a_removal_waits_for_consumers_and_can_be_taken_back,
-            operations::a_group_whose_brokers_are_stopping_gets_its_senders_back_when_it_is_ready,
-            operations::a_removal_outlives_its_command_other_commits_and_a_lost_host,
+            operations::an_upgrade_ends_without_its_command,
+            brokers::a_master_of_5_5_1_rests_after_transactions_and_repeats_none,
+            operations::one_command_chooses_a_side_after_promotions_on_both_sides
         ),
+        suite!("upgrade-lost", readme(), operations::a_promotion_interrupts_an_upgrade_which_can_be_typed_again),
         suite!(
             "stop",
             readme(),

@@ -3,7 +3,7 @@
 //! `RELEASE=COMMIT` runs the claims on a released package, and `SEED=n` draws other topics.
 
 pub mod application;
-mod brokers;
+pub mod brokers;
 mod busy;
 pub mod errors;
 pub mod notices;
@@ -56,7 +56,6 @@ pub fn suites() -> Vec<Suite<Lab>> {
     vec![
         Suite { name: "truth", lab: || lab("5.5.0"), claims: claims() },
         Suite { name: "truth-4.9.4", lab: || lab("4.9.4"), claims: claims() },
-        suite!("spin", lab("5.5.1"), brokers::a_master_of_5_5_1_rests_after_transactions_and_repeats_none),
         suite!(
             "errors",
             lab("5.5.0"),
