@@ -11,9 +11,10 @@ use crate::{
         runner::{Suite, claims},
         until,
     },
-    vm::DATA,
+    vm::{DATA, Vm},
     voters,
 };
+use rocketmq_agent::rocketmq::remoting::{Broker, NameServer};
 use rocketmq_agent_domain::{admission::finding::UNKNOWN_TO_MEMBER, vocabulary::Role};
 use std::fs;
 
@@ -62,6 +63,17 @@ pub fn an_emptied_member_elects_nobody_who_lacks_messages(lab: &mut Lab) {
     lab.receive_all("Kept", "Whole", &sent);
 }
 
+/// Asks RocketMQ itself, because the report of the member's own agent can be older than that of the master's.
+fn has_joined(lab: &Lab, host: &str) -> bool {
+    let address = format!("{}:10911", lab.host(host).address);
+    let lists_it = |vm: &Vm| {
+        let info = lab.wait(NameServer::new(&lab.client, format!("{}:9876", vm.address), LONG).cluster_info());
+        info.is_ok_and(|it| it.groups.values().any(|group| group.addresses.values().any(|it| *it == address)))
+    };
+    let runtime = || lab.wait(Broker::new(&lab.client, address.clone(), LONG).runtime_info());
+    lab.vms.iter().filter(|vm| vm.is_on()).any(lists_it) || runtime().is_ok_and(|it| it.commit_log_max_offset > Some(0))
+}
+
 pub fn a_lost_host_is_replaced_and_its_successor_counts_once_it_replicates(lab: &mut Lab) {
     share_a_secret(lab);
     let sender = Sender::start_with_defaults(lab, "Kept", "replaced", 20);
@@ -76,14 +88,10 @@ pub fn a_lost_host_is_replaced_and_its_successor_counts_once_it_replicates(lab: 
     let invited = ok(lab.host("vm1"), "invite vm5");
     lab.another("vm5").ok(&["sh", "-c", invited.lines().next().unwrap()]);
     until(LONG * 2, "the new member replicates", || {
-        let is_listed = lab.instance("vm5", GROUP).is_ok_and(|it| it.role != Role::Member);
         let counts =
             ["vm1", "vm2"].iter().any(|host| lab.instance(host, GROUP).is_ok_and(|it| it.access.copies == Some(3)));
-        assert!(
-            !counts || is_listed || lab.instance("vm5", GROUP).unwrap().max_offset > Some(0),
-            "it counts too early"
-        );
-        counts && is_listed
+        assert!(!counts || has_joined(lab, "vm5"), "it counts too early");
+        counts && lab.instance("vm5", GROUP).is_ok_and(|it| it.role != Role::Member)
     });
     lab.has_namesrv("vm5");
     lab.until_ready();
