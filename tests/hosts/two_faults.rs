@@ -172,7 +172,6 @@ pub fn of_operations() -> Vec<Suite<Lab>> {
             operations::a_removal_waits_for_consumers_and_can_be_taken_back,
             operations::a_group_whose_brokers_are_stopping_gets_its_senders_back_when_it_is_ready,
             operations::a_removal_outlives_its_command_other_commits_and_a_lost_host,
-            operations::an_added_host_serves_although_its_join_is_killed_and_a_host_is_lost,
         ),
         suite!(
             "conversion",

@@ -7,7 +7,7 @@ use crate::{
     drains, joining,
     lab::Lab,
     members::member,
-    operations::ok,
+    operations::{self, ok},
     patching::witness,
     real::{
         LONG,
@@ -30,7 +30,8 @@ pub fn suites() -> Vec<Suite<Lab>> {
             "late-disk",
             readme(),
             stores::a_master_that_fills_no_queues_after_a_full_disk_says_what_to_type,
-            unseen::a_tail_on_a_disk_that_mounts_late_is_delivered_again
+            unseen::a_tail_on_a_disk_that_mounts_late_is_delivered_again,
+            operations::an_added_host_serves_although_its_join_is_killed_and_a_host_is_lost
         ),
         suite!(
             "unseen-witness",
