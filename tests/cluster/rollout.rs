@@ -189,7 +189,7 @@ pub fn a_lost_partner_ends_a_drain_and_a_restarted_agent_resumes_it(lab: &mut La
     let masters = |lab: &Lab| [lab.pid("vm1", "broker-a"), lab.pid("vm2", "broker-b")];
     let before = masters(lab);
     lab.create_topic("Late");
-    with_file(lab, &in_turn(&text).replace("\"256M\"", "\"272M\"").replace("\"264M\"", "\"272M\""));
+    with_file(lab, &in_turn(&text).replace("\"256M\"", "\"272M\""));
     let restart_agent = |lab: &mut Lab, host: &str| {
         let agent = lab.agent(host);
         agent.kill_9();

@@ -254,20 +254,17 @@ pub fn repairs() -> Vec<Suite<Lab>> {
             claims: claims![Lab:
                 losses_elected::the_package_and_one_file_bring_up_a_group_that_elects_its_master,
                 losses_elected::a_group_of_controllers_whose_hosts_lose_their_power_keeps_what_was_acknowledged,
-                losses_elected::the_last_member_in_sync_fetches_its_lost_tail_from_a_running_one,
-                losses_elected::a_lost_tail_is_fetched_from_a_running_member_whose_agent_is_silent,
-                losses_elected::a_few_messages_reach_the_disks_before_all_hosts_lose_their_power,
                 bring_up::stopping_the_hosts_leaves_no_abort_file,
             ],
         },
         Suite {
-            name: "losses-dledger",
-            lab: || Lab::new("bookworm", "4.9.4", "dledger", &["vm1", "vm2", "vm3"]),
+            name: "losses-members",
+            lab: losses_elected::lab,
             claims: claims![Lab:
                 losses_elected::the_package_and_one_file_bring_up_a_group_that_elects_its_master,
-                losses_elected::a_dledger_group_whose_hosts_lose_their_power_serves_again,
-                addresses::dledger_starts_nothing_at_new_addresses_until_all_hosts_move,
-                bring_up::stopping_the_hosts_leaves_no_abort_file,
+                losses_elected::the_last_member_in_sync_fetches_its_lost_tail_from_a_running_one,
+                losses_elected::a_lost_tail_is_fetched_from_a_running_member_whose_agent_is_silent,
+                losses_elected::a_few_messages_reach_the_disks_before_all_hosts_lose_their_power,
             ],
         },
         Suite {

@@ -1,7 +1,7 @@
 //! Tests new and emptied members in the mode `dledger`. `RELEASE=COMMIT` runs the claims on a released package.
 
 use crate::{
-    bring_up,
+    addresses, bring_up,
     lab::Lab,
     losses_elected,
     one_file::share_a_secret,
@@ -27,13 +27,15 @@ fn lab() -> Lab {
 
 pub fn suites() -> Vec<Suite<Lab>> {
     vec![Suite {
-        name: "voters",
+        name: "losses-dledger",
         lab,
         claims: claims![Lab:
             losses_elected::the_package_and_one_file_bring_up_a_group_that_elects_its_master,
+            addresses::dledger_starts_nothing_at_new_addresses_until_all_hosts_move,
             voters::a_lost_host_of_a_quiet_group_is_replaced_without_a_restart_by_hand,
             voters::an_emptied_member_elects_nobody_who_lacks_messages,
             voters::a_lost_host_is_replaced_and_its_successor_counts_once_it_replicates,
+            losses_elected::a_dledger_group_whose_hosts_lose_their_power_serves_again,
             bring_up::stopping_the_hosts_leaves_no_abort_file,
         ],
     }]

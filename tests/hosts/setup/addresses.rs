@@ -113,4 +113,5 @@ pub fn dledger_starts_nothing_at_new_addresses_until_all_hosts_move(lab: &mut La
     lab.until_ready();
     sent.extend(Sender::start_with_defaults(lab, "Kept", "after", 50).stop());
     lab.receive_all("Kept", "BootReader", &sent);
+    lab.vms.iter().for_each(|vm| drop(vm.ok(&["systemctl", "enable", "rocketmq-agent"])));
 }
