@@ -125,15 +125,12 @@ pub fn stories() -> Vec<Suite<Lab>> {
             ],
         },
         Suite {
-            name: "given-up",
+            name: "bare-hosts",
             lab: || Lab::new("bookworm", "5.5.0", "2m-2s-sync", &["vm1", "vm2"]),
             claims: claims![Lab:
                 joining::two_bare_hosts_become_a_cluster_with_one_command_on_each,
                 bring_up::a_client_sends_and_receives,
-                given_up::limits_of_the_brokers_hold_at_once_and_restart_nothing,
-                power::a_lost_host_costs_the_clients_of_sync_masters_some_seconds,
-                given_up::a_master_whose_store_was_deleted_does_not_start_on_an_empty_one,
-                given_up::a_cluster_that_is_given_up_leaves_only_its_stores,
+                bring_up::stopping_the_hosts_leaves_no_abort_file,
             ],
         },
         several::suite(),

@@ -267,8 +267,8 @@ pub fn a_removal_outlives_its_command_other_commits_and_a_lost_host(lab: &mut La
     until_done(lab, "remove-group-broker-c");
     lab.until_ready();
     assert!(lab.vms.iter().all(|vm| vm.property("rocketmq-broker-c", "MainPID") == "0"));
-    // The slave may not have run since its power loss, so its store may be open. The next group gets the same name.
-    lab.vms.iter().for_each(|vm| drop(vm.ok(&["rm", "-rf", "/var/lib/rocketmq/broker-c"])));
+    // The slave may not have run since its power loss, so its store may be open.
+    lab.vm("vm2").ok(&["rm", "-rf", "/var/lib/rocketmq/broker-c/store"]);
 }
 
 pub fn a_stop_and_a_start_of_the_cluster_outlive_their_commands(lab: &mut Lab) {
