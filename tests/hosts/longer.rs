@@ -220,9 +220,9 @@ pub fn repairs() -> Vec<Suite<Lab>> {
             Lab::new("bookworm", "4.9.4", "2m-2s-sync", &["vm1", "vm2"]).with_roll_outs().of_chosen_release(),
             clones::the_commands_of_clones_leave_the_originals_whole,
             locks::a_namesrv_that_shuts_the_brokers_out_is_taken_back,
+            locks::access_control_is_taken_back_half_way,
             losses::a_rebuilt_queue_survives_the_next_loss_of_power,
             power::what_was_acknowledged_survives_hosts_that_lose_their_power,
-            locks::access_control_is_taken_back_half_way,
         ),
         Suite {
             name: "losses-of-both",
