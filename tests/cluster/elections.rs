@@ -1,6 +1,7 @@
 //! Tests groups that elect their master: they start, replace a lost master, and lose no acknowledged message.
 
 use crate::{
+    by_hand::run,
     lab::{LONG, Lab, Sender, aborts, is_running, kill_9, poll, until},
     rollout,
 };
@@ -14,11 +15,13 @@ use std::{
     fs,
     net::SocketAddr,
     os::unix::fs::{MetadataExt, chown},
+    path::Path,
     time::Instant,
 };
 
 const HOSTS: [&str; 3] = ["vm1", "vm2", "vm3"];
 const GROUP: &str = "broker-a";
+const FILE_BYTES: usize = 1 << 20;
 
 /// Small heaps, because there are many JVMs.
 pub const CONTROLLERS: &str = "[controller]\nheap = \"128M\"\n[broker.config]\nmappedFileSizeCommitLog = 1048576\n[rollout]\nrestart = \"auto\"\n";
@@ -171,6 +174,39 @@ pub fn a_slave_that_follows_another_slave_gets_in_sync_again(lab: &mut Lab) {
     lab.until_reason(stray, GROUP, "not-in-sync");
     lab.until_ready();
     assert_eq!(pids.map(|(host, _)| (host, lab.pid(host, GROUP))), pids);
+}
+
+/// After an election RocketMQ cuts a slave's tail off, but does not erase it. If the slave stops before new messages cover
+/// it, its next start finds the tail again. That takes a quiet moment, so the claim writes such a tail itself.
+pub fn a_tail_that_a_slave_finds_again_does_not_shift_its_copy(lab: &mut Lab) {
+    const TOPIC: &str = "Remains";
+    let (master, slave) = (lab.master_of(GROUP), lab.in_role(GROUP, Role::Slave)[0]);
+    let count = |host| lab.wait(lab.broker(host, GROUP).max_offset(TOPIC, 1)).ok();
+    create_and_send(lab, master, TOPIC);
+    until(LONG, "the slave has the message", || count(slave) == Some(1));
+    let end = lab.wait(lab.broker(slave, GROUP).runtime_info()).unwrap().commit_log_max_offset.unwrap() as usize;
+    assert!(run(lab, slave, &["stop", GROUP, "--now"]).0);
+    let file = |host| lab.folder(host, GROUP).join(format!("store/commitlog/{:020}", end - end % FILE_BYTES));
+    repeat_last_message(&file(slave), end);
+    let send = || lab.wait(lab.broker(master, GROUP).send(OutgoingMessage::new(TOPIC, 1, "longer than the tail")));
+    (0..3).for_each(|_| assert_eq!(send().unwrap().status, SendStatus::SendOk));
+    assert!(run(lab, slave, &["start", GROUP]).0);
+    lab.until_ready();
+    until(LONG / 8, "the slave has its master's queue", || count(slave) == Some(4));
+    assert!(fs::read(file(slave)).unwrap() == fs::read(file(master)).unwrap(), "their logs differ");
+}
+
+/// Writes the last message of a log's file again at `end`, as the next one of its queue.
+fn repeat_last_message(file: &Path, end: usize) {
+    let (mut bytes, mut last, mut at) = (fs::read(file).unwrap(), 0, 0);
+    while at < end % FILE_BYTES {
+        (last, at) = (at, at + u32::from_be_bytes(*bytes[at..].first_chunk().unwrap()) as usize);
+    }
+    bytes.copy_within(last..at, at);
+    // The offsets in its queue and in the log.
+    bytes[at + 27] += 1;
+    bytes[at + 28..][..8].copy_from_slice(&(end as u64).to_be_bytes());
+    fs::write(file, bytes).unwrap();
 }
 
 /// Kills everything on the master's host, as a power loss does. The agent goes first, so that it restarts nothing.

@@ -6,6 +6,7 @@
 
 use crate::vocabulary::HostName;
 use serde::{Deserialize, Serialize};
+use std::ops::Range;
 
 /// A member as the controllers know it.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -78,6 +79,23 @@ pub fn has_strayed(own: &[Epoch], of_master: &[Epoch]) -> bool {
     !of_master.is_empty() && own.last().is_some_and(|last| !of_master.contains(last))
 }
 
+/// More than the unacknowledged tail of a member, and little enough to copy again.
+const LONGEST_TAIL: u64 = 64 << 20;
+
+/// Returns the last epoch of a log if its messages may belong to the epoch before. RocketMQ does not erase what it cuts off
+/// a slave. Its next start finds what no new message has covered, and the slave then copies on from the middle of a
+/// message (5.5.0 `MappedFileQueue.truncateDirtyFiles`, `CommitLog.recoverNormally`).
+pub fn young_epoch(epochs: &[Epoch], end: u64) -> Option<Epoch> {
+    let [_, .., last] = epochs else { return None };
+    (1..=LONGEST_TAIL).contains(&end.saturating_sub(last.start_offset)).then_some(*last)
+}
+
+/// Returns what a slave keeps of its last epoch when it connects to a master with these epochs. `end` is that of its log.
+pub fn kept_part(last: Epoch, end: u64, of_master: &[Epoch]) -> Option<Range<u64>> {
+    let next = of_master.get(of_master.iter().position(|it| *it == last)? + 1);
+    Some(last.start_offset..next.map_or(end, |it| it.start_offset.min(end))).filter(|it| !it.is_empty())
+}
+
 /// Returns where the first master after the epoch `known` began. A log without that epoch has been cut or founded anew,
 /// and only its last election counts. The founder has epoch 1, and succeeds nobody, unless `known` is
 /// [`Epoch::OPEN`]: an unlisted election may hide behind that epoch.
@@ -130,6 +148,15 @@ mod tests {
         let [old, high, new] = [(2, 0), (602, 70), (4, 90)].map(|(epoch, start_offset)| Epoch { epoch, start_offset });
         assert!(has_strayed(&[old, high], &[Epoch::default(), new]));
         assert!(!has_strayed(&[old], &[old, new]) && !has_strayed(&[], &[new]) && !has_strayed(&[old], &[]));
+    }
+
+    #[test]
+    fn only_what_a_slave_keeps_of_a_young_epoch_is_in_doubt() {
+        let all = [1, 2, 3].map(|epoch| Epoch { epoch, start_offset: 100 * u64::from(epoch) });
+        let young = [200, 201, 201 + LONGEST_TAIL].map(|end| young_epoch(&all[..2], end));
+        assert_eq!((young, young_epoch(&all[..1], 150)), ([None, Some(all[1]), None], None));
+        let kept = [1, 2, 3].map(|known| kept_part(all[1], 350, &all[..known]));
+        assert_eq!(kept, [None, Some(200..350), Some(200..300)]);
     }
 
     #[test]

@@ -5,11 +5,12 @@ use super::{
     Failure, Group, Note, Notes, Peer, Question, Repair, RewindOrder,
     attempt::{Attempt, Flow, Halt, heard, waits},
     grant::Standing,
+    partner::OVERLAP,
 };
 use crate::{
     admission::{
         Grounds,
-        elected::{Epoch, Way, fork_since, is_ahead, way},
+        elected::{Epoch, Way, fork_since, is_ahead, kept_part, way, young_epoch},
         finding,
     },
     health::report::State,
@@ -177,7 +178,7 @@ impl Attempt<'_> {
             }
             Some(Err(failure)) if missed.is_some() => return waits(self.other_master(peer, Some(failure.why()))),
             None if missed.is_some() => return waits(self.other_master(peer, None)),
-            None => Grounds::Reported,
+            None => self.check_young_epoch(master, group, epochs).map(|()| Grounds::Reported)?,
             // A member without a log copies all of its master's.
             Some(_) if own.min.is_none() && !is_to_resync => Grounds::Compared,
             Some(Err(failure)) => self.without_agent(peer, &own, &failure.why())?,
@@ -206,6 +207,23 @@ impl Attempt<'_> {
         };
         self.progress.grounds.insert(master.clone(), grounds);
         Ok(Standing::Follower)
+    }
+
+    /// Without a channel, only RocketMQ cuts the log, and it trusts the epochs. If the master has other messages in a
+    /// [`young_epoch`], the store forgets that epoch, and so copies it again.
+    fn check_young_epoch(&mut self, master: &HostName, group: &Group, epochs: Result<Vec<Epoch>, Failure>) -> Flow<()> {
+        let (own, mut notes) = (self.log()?, self.notes()?);
+        let Some(last) = young_epoch(&notes.epochs, own.end) else { return Ok(()) };
+        let Some(kept) = kept_part(last, own.end, &epochs.map_err(Halt::Failure)?) else { return Ok(()) };
+        let start = kept.end.saturating_sub(OVERLAP).max(kept.start).max(own.offsets().start);
+        if start >= kept.end || ask!(self, Question::BrokerHas(master.clone(), start..kept.end), Flag)? {
+            return Ok(());
+        }
+        if group.in_sync.iter().any(|it| Some(it.id) == notes.id) {
+            return waits(finding::WAITS_TO_LEAVE_SET.with(&[]));
+        }
+        notes.epochs.pop();
+        self.perform(Repair::Epochs(notes.epochs)).map(drop)
     }
 
     /// Decides for a store of an earlier timeline. Its id and its epochs mean nothing in the new one.

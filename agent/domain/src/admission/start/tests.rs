@@ -26,6 +26,7 @@ const WITNESS: &str = "[[host]]\nname = \"vm3\"\naddress = \"10.0.0.3\"\n[broker
 struct Scene {
     notes: Notes,
     has_agent: bool,
+    lacks_secret: bool,
     /// The end of the slave's log, if it answers.
     slave: Option<u64>,
     fork: Option<u64>,
@@ -62,7 +63,7 @@ impl Scene {
             placement,
             policy,
             timeline: FIRST,
-            has_channel: true,
+            has_channel: !self.lacks_secret,
             in_words: |_| String::new(),
         };
         let (mut memory, mut end, mut changes) = (Memory::default(), 2000, Vec::new());
@@ -103,6 +104,7 @@ impl Scene {
             Request::Ask(Question::Tails { range, .. }) => {
                 Answer::Tails((range.end > *end).then_some(TailState::MasterLacks { from: *end }))
             }
+            Request::Ask(Question::BrokerHas(_, range)) => Answer::Flag(self.fork.is_none_or(|it| it >= range.end)),
             Request::Ask(Question::Group) => Answer::Group(self.group.clone().unwrap()),
             Request::Ask(Question::Epochs(_)) => Answer::Epochs(self.notes.epochs.clone()),
             Request::Repair(Repair::Scrub(..)) => Answer::Flag(false),
@@ -233,6 +235,20 @@ fn no_member_follows_a_master_that_is_ahead_of_the_controllers() {
     let master = Known { id: 2, host: "vm2".parse().ok(), is_alive: true, is_master: true };
     let outcome = Scene { has_agent: true, slave: Some(2000), ..member(1, 27, master) }.outcome();
     assert!(matches!(&outcome, Step::Wait(it) if it.cause.what.contains("more elections")), "{outcome:?}");
+}
+
+#[test]
+fn without_a_secret_a_slave_forgets_an_epoch_of_other_messages_once_it_cannot_be_elected() {
+    let run = |fork, counts: bool| {
+        let master = Known { id: 2, host: "vm2".parse().ok(), is_alive: true, is_master: true };
+        let mut scene = Scene { lacks_secret: true, fork, ..member(1, 602, master) };
+        let own = Known { id: 1, host: None, is_alive: false, is_master: false };
+        scene.group.as_mut().unwrap().in_sync.extend(counts.then_some(own));
+        let (changes, outcome) = scene.run();
+        (changes, matches!(outcome, Step::Grant(_)))
+    };
+    assert_eq!([run(None, true), run(Some(1800), true)], [(vec![], true), (vec![], false)]);
+    assert_eq!(run(Some(1800), false), (vec![Repair::Epochs(EPOCHS[..1].into()).into()], true));
 }
 
 #[test]
