@@ -3,7 +3,7 @@
 use crate::{
     lab::Lab,
     one_file::{FILE, apply},
-    real::{LONG, poll},
+    real::{LONG, poll, until},
 };
 
 const UNIT: &str = "rocketmq-broker-a";
@@ -27,6 +27,10 @@ pub fn limits_of_the_brokers_hold_at_once_and_restart_nothing(lab: &mut Lab) {
 
 /// Its slave has the messages. systemd starts the unit again at once, but the unit waits.
 pub fn a_master_whose_store_was_deleted_does_not_start_on_an_empty_one(lab: &mut Lab) {
+    // After a power loss, that can be later than its readiness. Until then, a promotion needs `--accept-stale`.
+    until(LONG, "the slave is known to have all messages", || {
+        lab.instance("vm2", "broker-a").is_ok_and(|it| it.in_sync_at.is_some())
+    });
     let vm = &lab.vms[0];
     let [pid, slave] = ["vm1", "vm2"].map(|host| lab.pid(host, "broker-a"));
     vm.ok(&["rm", "-rf", "/var/lib/rocketmq/broker-a/store"]);
