@@ -247,12 +247,16 @@ pub fn more() -> Vec<Suite<Lab>> {
         Suite { name: "resend-5.5.0", lab: || resend::lab(46, "5.5.0"), claims: resending() },
         Suite { name: "resend-4.9.4", lab: || resend::lab(47, "4.9.4"), claims: resending() },
         Suite {
+            name: "redeliveries",
+            lab: timers::pop_lab,
+            claims: claims![Lab: claims::it_starts_and_registers, timers::too_little_memory_for_redeliveries_is_reported_and_the_default_has_enough],
+        },
+        Suite {
             name: "timers",
             lab: timers::lab,
             claims: claims![Lab:
                 claims::it_starts_and_registers,
                 timers::a_timer_without_memory_is_reported_and_runs_with_the_default,
-                timers::too_little_memory_for_redeliveries_is_reported_and_the_default_has_enough,
                 claims::ending_the_agents_leaves_no_jvm_and_no_abort_file,
             ],
         },
