@@ -19,7 +19,7 @@ use std::{
 /// Time limit for six turns. A broker's turn includes draining, restarting and getting its group back in sync.
 const ROLL_OUT: Duration = Duration::from_secs(15 * 60);
 /// The release after that of the lab.
-const NEXT: &str = "5.5.1";
+pub const NEXT: &str = "5.5.1";
 
 pub const ORDER: [&str; 6] =
     ["vm1/namesrv", "vm2/namesrv", "vm2/broker-a", "vm1/broker-a", "vm1/broker-b", "vm2/broker-b"];

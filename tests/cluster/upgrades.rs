@@ -3,12 +3,10 @@
 use crate::{
     by_hand::run,
     lab::{LONG, Lab, Sender, until, zip},
-    rollout::{ORDER, follow, is_moving, with_file},
+    rollout::{NEXT, ORDER, follow, is_moving, with_file},
 };
 use std::{fs, os::unix::net::UnixListener, path::Path, process::Command, thread};
 
-/// The release that the lab is upgraded to.
-const NEXT: &str = "5.5.1";
 const UNREADABLE: &str = "waiting timer or POP messages, which RocketMQ 4.9.4 cannot read";
 
 pub fn what_is_to_know_before_another_release_is_said_on_the_way_there_and_back(lab: &mut Lab) {

@@ -22,7 +22,7 @@ const GROUP: &str = "broker-a";
 
 fn lab() -> Lab {
     let lab = Lab::with_defaults("4.9.4", "dledger", &["vm1", "vm2", "vm3"]).of_chosen_release();
-    lab.edited(|file| format!("[rollout]\nrestart = \"auto\"\n{}", file.replace("\"256M\"", "\"512M\"")))
+    lab.edited(|file| file.replace("\"256M\"", "\"512M\"")).with_roll_outs()
 }
 
 pub fn suites() -> Vec<Suite<Lab>> {

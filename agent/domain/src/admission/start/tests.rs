@@ -238,7 +238,7 @@ fn no_member_follows_a_master_that_is_ahead_of_the_controllers() {
 }
 
 #[test]
-fn without_a_secret_a_slave_forgets_an_epoch_of_other_messages_once_it_cannot_be_elected() {
+fn without_a_secret_a_slave_forgets_a_wrong_epoch_once_it_cannot_be_elected() {
     let run = |fork, counts: bool| {
         let master = Known { id: 2, host: "vm2".parse().ok(), is_alive: true, is_master: true };
         let mut scene = Scene { lacks_secret: true, fork, ..member(1, 602, master) };
