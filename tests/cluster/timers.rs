@@ -17,6 +17,11 @@ pub fn lab() -> Lab {
     lab
 }
 
+fn restart(lab: &Lab) {
+    assert!(run(lab, "vm1", &["restart", "broker-a", "--now"]).0);
+    lab.until_ready();
+}
+
 /// The threads of the delay levels take all direct memory before the first timer is due.
 pub fn a_timer_without_memory_is_reported_and_runs_with_the_default(lab: &mut Lab) {
     lab.create_topic("Timed");
@@ -30,16 +35,8 @@ pub fn a_timer_without_memory_is_reported_and_runs_with_the_default(lab: &mut La
     let stuck = send("stuck");
     println!("  {}", lab.until_reason("vm1", "broker-a", "timer-behind"));
     with_file(lab, &fs::read_to_string(lab.cluster_file()).unwrap().replace(TOO_LITTLE, ""));
-    assert!(run(lab, "vm1", &["restart", "broker-a", "--now"]).0);
-    lab.until_ready();
+    restart(lab);
     lab.receive_all("Timed", "Timers", &[stuck, send("timely")].concat());
-}
-
-pub fn pop_lab() -> Lab {
-    let lab = lab();
-    fs::write(lab.cluster_file(), fs::read_to_string(lab.cluster_file()).unwrap().replace(TOO_LITTLE, FOR_TIMERS))
-        .unwrap();
-    lab
 }
 
 /// The timer's threads get their memory first. Those of the delay levels then take theirs, before a redelivery is due.
@@ -56,13 +53,15 @@ fn pop_beside_other_threads(lab: &Lab, topic: &str) {
 }
 
 pub fn too_little_memory_for_redeliveries_is_reported_and_the_default_has_enough(lab: &mut Lab) {
+    let file = fs::read_to_string(lab.cluster_file()).unwrap().replace(TOO_LITTLE, "");
+    with_file(lab, &file.replacen("[broker]\n", &format!("[broker]\n{FOR_TIMERS}"), 1));
+    restart(lab);
     ["Timed", "Dropped", "Kept"].into_iter().for_each(|topic| lab.create_topic(topic));
     pop_beside_other_threads(lab, "Dropped");
     // As after an upgrade of the agent, only the process has the low limit.
-    with_file(lab, &fs::read_to_string(lab.cluster_file()).unwrap().replace(FOR_TIMERS, ""));
+    with_file(lab, &file);
     println!("  {}", lab.until_reason("vm1", "broker-a", "pop-memory-low"));
-    assert!(run(lab, "vm1", &["restart", "broker-a", "--now"]).0);
-    lab.until_ready();
+    restart(lab);
     pop_beside_other_threads(lab, "Kept");
     lab.pop(lab.broker("vm1", "broker-a").address(), "Kept", &[]);
     assert!(lab.instance("vm1", "broker-a").unwrap().warnings.iter().all(|it| it.id != "pop-memory-low"));

@@ -1,6 +1,6 @@
 //! The suites of `make more`, beside those of two faults.
 
-use super::{clients::locks, *};
+use super::{aged::due, clients::locks, *};
 
 /// Other releases, modes and distributions, and slow stories.
 pub fn stories() -> Vec<Suite<Lab>> {
@@ -97,6 +97,7 @@ pub fn stories() -> Vec<Suite<Lab>> {
             claims: claims![Lab:
                 bring_up::the_package_and_one_file_bring_up_four_brokers_in_sync,
                 acting::acting_slaves_are_rolled_out_and_no_send_fails,
+                due::a_restart_beside_an_acting_slave_loses_no_timer,
                 acting::a_killed_master_with_an_acting_slave_registers_again,
                 acting::a_slave_stands_in_for_a_lost_master_until_it_is_back,
                 bring_up::stopping_the_hosts_leaves_no_abort_file,

@@ -144,7 +144,6 @@ fn more() -> Vec<Suite<Lab>> {
         tutorials::suites,
         clones::suites,
         task_pages::suites,
-        neighbours::suites,
         scrub::suites,
         unseen::suites,
         two_faults::of_power,

@@ -40,7 +40,6 @@ pub fn of_power() -> Vec<Suite<Lab>> {
             tasks::an_unreadable_rewind_fences_its_master_until_a_person_dismisses_it,
             tasks::the_support_archive_has_a_success_of_every_task,
         ),
-        suite!("ahead", readme().with_timers(), alone::a_consumer_that_read_what_only_the_master_had_misses_nothing),
         suite!(
             "ahead-4.9.4",
             // A sync master of 4.x acknowledges nothing that only it has.
@@ -129,7 +128,13 @@ pub fn of_members() -> Vec<Suite<Lab>> {
             one_file::with_one_secret_and_a_witness_three_hosts_keep_one_file,
             one_master::a_master_that_acknowledged_alone_stops_when_it_is_cut_off,
         ),
-        suite!("planned", readme().with_timers(), planned::a_switchover_and_a_rebalance_fail_only_ordered_sends),
+        suite!(
+            "planned",
+            readme().with_timers(),
+            planned::a_switchover_and_a_rebalance_fail_only_ordered_sends,
+            alone::a_consumer_that_read_what_only_the_master_had_misses_nothing,
+            operations::the_replacement_of_a_running_host_outlives_its_command_and_both_agents
+        ),
         suite!(
             "from-de5c657e",
             Lab::new("bookworm", "5.5.0", "2m-2s-sync", &["vm1", "vm2"]).of_release("de5c657e"),
@@ -183,11 +188,6 @@ pub fn of_operations() -> Vec<Suite<Lab>> {
             conversion::the_groups_of_a_host_without_power_take_sends_again_by_themselves,
             conversion::the_cluster_goes_back_with_its_present_masters,
             conversion::the_cluster_gets_controllers_a_second_time,
-        ),
-        suite!(
-            "hand-over",
-            readme(),
-            operations::the_replacement_of_a_running_host_outlives_its_command_and_both_agents
         ),
         suite!(
             "hand-over-lost",

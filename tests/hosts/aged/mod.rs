@@ -41,11 +41,11 @@ fn readme(version: &'static str) -> Lab {
 pub fn of_timers() -> Vec<Suite<Lab>> {
     vec![
         suite!(
-            "due-full",
-            readme("5.5.0").with_timers().with_disks(2),
-            due::what_falls_due_on_a_full_disk_arrives_when_it_has_room
+            "due-long",
+            with_short_window(readme("5.5.0")).with_disks(2),
+            due::what_falls_due_on_a_full_disk_arrives_when_it_has_room,
+            due::long_timers_survive_two_switchovers,
         ),
-        suite!("due-long", with_short_window(readme("5.5.0")), due::long_timers_survive_two_switchovers),
         suite!(
             "due-42e761c6",
             with_short_window(readme("5.5.0").of_release("42e761c6")),
@@ -65,11 +65,6 @@ pub fn of_timers() -> Vec<Suite<Lab>> {
                 bring_up::stopping_the_hosts_leaves_no_abort_file,
             ],
         },
-        suite!(
-            "due-acting",
-            readme("5.5.0").with_acting_slaves(),
-            due::a_restart_beside_an_acting_slave_loses_no_timer
-        ),
     ]
 }
 
@@ -127,6 +122,7 @@ pub fn of_copies() -> Vec<Suite<Lab>> {
             copies::no_archive_and_no_smoke_test_fills_a_disk_to_85_percent,
             copies::a_long_copy_stops_no_master,
             copies::a_slave_that_was_stopped_past_the_retention_heals_by_itself,
+            returns::a_master_from_a_copy_older_than_the_retention_advises_a_promotion,
         ),
         suite!(
             "old-queue",
@@ -150,7 +146,6 @@ pub fn of_copies() -> Vec<Suite<Lab>> {
             returns::so_is_a_slave_whose_store_is_an_older_copy,
             returns::what_an_old_master_acknowledges_behind_the_retention_is_delivered_again,
         ),
-        suite!("old-copy", readme("5.5.0"), returns::a_master_from_a_copy_older_than_the_retention_advises_a_promotion),
         suite!(
             "late-agent",
             readme("5.5.0"),

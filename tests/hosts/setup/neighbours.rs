@@ -14,7 +14,7 @@ use crate::{
         until,
     },
     task_pages::{compile, merge, until_applied},
-    tutorials::{Page, RELEASE, init_and_join, install, ok},
+    tutorials::{Page, RELEASE, install, ok},
     vm::{self, DATA},
 };
 use std::{
@@ -31,11 +31,6 @@ fn pair() -> Lab {
     Lab::new("bookworm", "5.5.0", "2m-2s-sync", &["vm1", "vm2"])
 }
 
-pub fn suites() -> Vec<Suite<Lab>> {
-    let claims = claims![Lab: neighbours::a_spring_boot_application_outlives_a_reboot_and_a_switchover];
-    vec![Suite { name: "spring", lab: pair, claims }]
-}
-
 pub fn consoles() -> Vec<Suite<Lab>> {
     let claims = claims![Lab:
         neighbours::the_dashboard_shows_four_brokers_and_makes_a_topic,
@@ -45,8 +40,6 @@ pub fn consoles() -> Vec<Suite<Lab>> {
 }
 
 pub fn a_spring_boot_application_outlives_a_reboot_and_a_switchover(lab: &mut Lab) {
-    let mut tutorial = install(lab);
-    init_and_join(lab, &mut tutorial);
     let topics = [("Orders", "normal"), ("Steps", "fifo"), ("Reminders", "delay"), ("Payments", "transaction")];
     merge(&lab.vms[0], &topics.map(|(name, kind)| format!("[[topic]]\nname = '{name}'\ntype = '{kind}'\n")).concat());
     ok(&lab.vms[0], "sudo rocketmq-agent apply -m topics");

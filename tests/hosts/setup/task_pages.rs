@@ -28,17 +28,6 @@ pub fn suites() -> Vec<Suite<Lab>> {
             ],
         },
         Suite {
-            name: "task-pages",
-            lab: || Lab::new("bookworm", "5.5.0", "2m-2s-sync", &["vm1", "vm2"]),
-            claims: claims![Lab:
-                task_pages::the_pages_applications_send_and_receive,
-                task_pages::the_secret_is_rotated_without_a_restart,
-                task_pages::the_agent_is_upgraded_without_a_restart,
-                task_pages::a_copy_of_a_slaves_store_has_its_messages,
-                task_pages::a_planned_power_cut_loses_no_message,
-            ],
-        },
-        Suite {
             name: "task-pages-acl",
             lab: || Lab::new("bookworm", "5.5.0", "single", &["vm1"]),
             claims: claims![Lab:
@@ -132,8 +121,6 @@ pub fn the_page_before_production_can_be_followed(lab: &mut Lab) {
 }
 
 pub fn the_pages_applications_send_and_receive(lab: &mut Lab) {
-    let mut tutorial = install(lab);
-    init_and_join(lab, &mut tutorial);
     merge(&lab.vms[0], "[[topic]]\nname = 'Orders'");
     ok(&lab.vms[0], "sudo rocketmq-agent apply -m topics");
     until_applied(lab);

@@ -5,13 +5,14 @@ use crate::{
     campaign::make_bare,
     joining::has_little_memory,
     lab::{Lab, package},
+    neighbours,
     one_file::FILE,
     real::{
         LONG, poll, root,
         runner::{Suite, claims},
         until, zip,
     },
-    tutorials,
+    task_pages, tutorials,
     vm::{self, Vm},
 };
 use std::{collections::VecDeque, fs};
@@ -25,8 +26,26 @@ pub fn suites() -> Vec<Suite<Lab>> {
     let pair = || Lab::new("bookworm", "5.5.0", "2m-2s-sync", &["vm1", "vm2"]);
     let three = || Lab::new("bookworm", "5.5.0", "controller", &["vm1", "vm2", "vm3"]);
     vec![
-        Suite { name: "readme", lab: pair, claims: claims![Lab: tutorials::the_readme_can_be_followed] },
-        Suite { name: "two-vms", lab: pair, claims: claims![Lab: tutorials::two_vms_can_be_followed] },
+        Suite {
+            name: "readme",
+            lab: pair,
+            claims: claims![Lab:
+                tutorials::the_readme_can_be_followed,
+                neighbours::a_spring_boot_application_outlives_a_reboot_and_a_switchover,
+            ],
+        },
+        Suite {
+            name: "two-vms",
+            lab: pair,
+            claims: claims![Lab:
+                tutorials::two_vms_can_be_followed,
+                task_pages::the_pages_applications_send_and_receive,
+                task_pages::the_secret_is_rotated_without_a_restart,
+                task_pages::the_agent_is_upgraded_without_a_restart,
+                task_pages::a_copy_of_a_slaves_store_has_its_messages,
+                task_pages::a_planned_power_cut_loses_no_message,
+            ],
+        },
         Suite { name: "three-vms", lab: three, claims: claims![Lab: tutorials::three_vms_can_be_followed] },
         Suite {
             name: "adopt-controller",

@@ -4,7 +4,6 @@ use crate::{
     bring_up,
     commit_logs::{GROUPS, Log, all_logs_agree, logs_agree},
     failover::until_both_have_two_copies,
-    joining,
     lab::Lab,
     losses::BODY,
     members::runs_as_master,
@@ -29,27 +28,18 @@ use std::{fs, os::unix::fs::FileExt, path::PathBuf};
 const FLAG: u64 = 19;
 
 pub fn suites() -> Vec<Suite<Lab>> {
-    vec![
-        Suite {
-            name: "scrub",
-            lab: || Lab::new("bookworm", "5.5.0", "2m-2s-sync", &["vm1", "vm2"]),
-            claims: claims![Lab:
-                bring_up::the_package_and_one_file_bring_up_four_brokers_in_sync,
-                scrub::scrub_repairs_flipped_bits_and_cut_files_under_running_brokers,
-                scrub::damage_is_repaired_before_a_killed_broker_or_a_booted_host_starts,
-                scrub::a_broker_whose_open_file_is_cut_restarts_and_loses_nothing,
-                scrub::damage_in_both_copies_costs_only_the_damaged_message,
-            ],
-        },
-        Suite {
-            name: "late-repair",
-            lab: || Lab::new("bookworm", "5.5.0", "2m-2s-sync", &["vm1", "vm2"]).of_chosen_release(),
-            claims: claims![Lab:
-                joining::init_and_join_bring_up_four_brokers_in_sync,
-                scrub::a_former_master_keeps_its_copy_until_the_new_one_is_repaired,
-            ],
-        },
-    ]
+    vec![Suite {
+        name: "scrub",
+        lab: || Lab::new("bookworm", "5.5.0", "2m-2s-sync", &["vm1", "vm2"]).of_chosen_release(),
+        claims: claims![Lab:
+            bring_up::the_package_and_one_file_bring_up_four_brokers_in_sync,
+            scrub::scrub_repairs_flipped_bits_and_cut_files_under_running_brokers,
+            scrub::damage_is_repaired_before_a_killed_broker_or_a_booted_host_starts,
+            scrub::a_broker_whose_open_file_is_cut_restarts_and_loses_nothing,
+            scrub::a_former_master_keeps_its_copy_until_the_new_one_is_repaired,
+            scrub::damage_in_both_copies_costs_only_the_damaged_message,
+        ],
+    }]
 }
 
 /// Sends until each log has grown by four files, does the damage, and checks that nothing is lost.
