@@ -9,13 +9,17 @@ use rocketmq_agent::{
     rocketmq::remoting::{OnlineConfig, OnlineKey, OutgoingMessage, SendStatus, TopicConfig},
     supervise::sockets::Sockets,
 };
-use rocketmq_agent_domain::{desired::Partner, vocabulary::Role};
+use rocketmq_agent_domain::{
+    desired::Partner,
+    rocketmq::commit_log::{Frame, frame},
+    vocabulary::Role,
+};
 use std::{
     collections::BTreeSet,
     fs,
     net::SocketAddr,
-    os::unix::fs::{MetadataExt, chown},
-    path::Path,
+    os::unix::fs::{FileExt, MetadataExt, chown},
+    path::PathBuf,
     time::Instant,
 };
 
@@ -177,36 +181,82 @@ pub fn a_slave_that_follows_another_slave_gets_in_sync_again(lab: &mut Lab) {
 }
 
 /// After an election RocketMQ cuts a slave's tail off, but does not erase it. If the slave stops before new messages cover
-/// it, its next start finds the tail again. That takes a quiet moment, so the claim writes such a tail itself.
-pub fn a_tail_that_a_slave_finds_again_does_not_shift_its_copy(lab: &mut Lab) {
-    const TOPIC: &str = "Remains";
-    let (master, slave) = (lab.master_of(GROUP), lab.in_role(GROUP, Role::Slave)[0]);
-    let count = |host| lab.wait(lab.broker(host, GROUP).max_offset(TOPIC, 1)).ok();
-    create_and_send(lab, master, TOPIC);
-    until(LONG, "the slave has the message", || count(slave) == Some(1));
-    let end = lab.wait(lab.broker(slave, GROUP).runtime_info()).unwrap().commit_log_max_offset.unwrap() as usize;
-    assert!(run(lab, slave, &["stop", GROUP, "--now"]).0);
-    let file = |host| lab.folder(host, GROUP).join(format!("store/commitlog/{:020}", end - end % FILE_BYTES));
-    repeat_last_message(&file(slave), end);
-    let send = || lab.wait(lab.broker(master, GROUP).send(OutgoingMessage::new(TOPIC, 1, "longer than the tail")));
-    (0..3).for_each(|_| assert_eq!(send().unwrap().status, SendStatus::SendOk));
-    assert!(run(lab, slave, &["start", GROUP]).0);
-    lab.until_ready();
-    until(LONG / 8, "the slave has its master's queue", || count(slave) == Some(4));
-    assert!(fs::read(file(slave)).unwrap() == fs::read(file(master)).unwrap(), "their logs differ");
+/// it, its next start finds the tail again. That takes a quiet moment, so the claims write such a tail themselves.
+struct Tail {
+    topic: &'static str,
+    master: &'static str,
+    slave: &'static str,
+    end: usize,
 }
 
-/// Writes the last message of a log's file again at `end`, as the next one of its queue.
-fn repeat_last_message(file: &Path, end: usize) {
-    let (mut bytes, mut last, mut at) = (fs::read(file).unwrap(), 0, 0);
-    while at < end % FILE_BYTES {
-        (last, at) = (at, at + u32::from_be_bytes(*bytes[at..].first_chunk().unwrap()) as usize);
+impl Tail {
+    /// Stops a slave, and gives its master three more messages.
+    fn of_stopped_slave(lab: &Lab, topic: &'static str) -> Self {
+        let (master, slave) = (lab.master_of(GROUP), lab.in_role(GROUP, Role::Slave)[0]);
+        create_and_send(lab, master, topic);
+        until(LONG, "the slave has the message", || {
+            lab.wait(lab.broker(slave, GROUP).max_offset(topic, 1)).ok() == Some(1)
+        });
+        let end = lab.wait(lab.broker(slave, GROUP).runtime_info()).unwrap().commit_log_max_offset.unwrap() as usize;
+        assert!(run(lab, slave, &["stop", GROUP, "--now"]).0);
+        let send = || lab.wait(lab.broker(master, GROUP).send(OutgoingMessage::new(topic, 1, "longer than the tail")));
+        (0..3).for_each(|_| assert_eq!(send().unwrap().status, SendStatus::SendOk));
+        Self { topic, master, slave, end }
     }
-    bytes.copy_within(last..at, at);
-    // The offsets in its queue and in the log.
-    bytes[at + 27] += 1;
-    bytes[at + 28..][..8].copy_from_slice(&(end as u64).to_be_bytes());
-    fs::write(file, bytes).unwrap();
+
+    fn count(&self, lab: &Lab, host: &str) -> Option<i64> {
+        lab.wait(lab.broker(host, GROUP).max_offset(self.topic, 1)).ok()
+    }
+
+    fn file(&self, lab: &Lab, host: &str) -> PathBuf {
+        lab.folder(host, GROUP).join(format!("store/commitlog/{:020}", self.end - self.end % FILE_BYTES))
+    }
+
+    /// Writes the slave's last message again, as the next one of its queue.
+    fn write(&self, lab: &Lab) {
+        let (file, first) = (self.file(lab, self.slave), self.end - self.end % FILE_BYTES);
+        let (mut bytes, mut last, mut at) = (fs::read(&file).unwrap(), 0, 0);
+        while let Frame::Message { size, .. } = frame(&bytes[at..], (first + at) as u64) {
+            (last, at) = (at, at + size as usize);
+        }
+        let copy = &mut bytes[last..at];
+        // The offsets in its queue and in the log.
+        copy[27] += 1;
+        copy[28..36].copy_from_slice(&(self.end as u64).to_be_bytes());
+        fs::File::options().write(true).open(file).unwrap().write_all_at(copy, at as u64).unwrap();
+    }
+
+    fn until_it_is_gone(&self, lab: &Lab) {
+        lab.until_ready();
+        let all = self.count(lab, self.master).unwrap();
+        until(LONG / 8, "the slave has its master's queue", || self.count(lab, self.slave) == Some(all));
+        let [copy, original] = [self.slave, self.master].map(|host| fs::read(self.file(lab, host)).unwrap());
+        assert!(copy == original, "their logs differ");
+    }
+}
+
+pub fn a_tail_that_a_slave_finds_again_does_not_shift_its_copy(lab: &mut Lab) {
+    let tail = Tail::of_stopped_slave(lab, "Remains");
+    tail.write(lab);
+    assert!(run(lab, tail.slave, &["start", GROUP]).0);
+    tail.until_it_is_gone(lab);
+}
+
+/// A member that starts before any master has nobody to ask. Here the tail comes after the question, while the JVM starts.
+pub fn a_slave_that_fills_no_queues_says_so_and_heals_at_its_restart(lab: &mut Lab) {
+    let tail = Tail::of_stopped_slave(lab, "Unasked");
+    let mut start = lab.agent(tail.slave).command(&["start", GROUP]).spawn().unwrap();
+    println!("  its JVM starts as pid {}", lab.pid(tail.slave, GROUP));
+    tail.write(lab);
+    assert!(start.wait().unwrap().success());
+    let sender = Sender::start(lab, tail.topic, "unasked", 5);
+    println!("  {}", lab.until_reason(tail.slave, GROUP, "dispatch-stalled"));
+    let acknowledged = sender.stop();
+    assert_eq!(tail.count(lab, tail.slave), Some(2), "its queue ends with the tail");
+    assert!(run(lab, tail.slave, &["restart", GROUP, "--wait"]).0);
+    tail.until_it_is_gone(lab);
+    assert!(lab.instance(tail.slave, GROUP).unwrap().warnings.iter().all(|it| it.id != "dispatch-stalled"));
+    lab.receive_all(tail.topic, "GU", &acknowledged);
 }
 
 /// Kills everything on the master's host, as a power loss does. The agent goes first, so that it restarts nothing.

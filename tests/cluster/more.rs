@@ -274,6 +274,7 @@ pub fn more() -> Vec<Suite<Lab>> {
                 elections::controllers_move_into_the_namesrvs_and_lose_no_message,
                 elections::losing_the_masters_host_elects_another_and_loses_no_message,
                 elections::a_tail_that_a_slave_finds_again_does_not_shift_its_copy,
+                elections::a_slave_that_fills_no_queues_says_so_and_heals_at_its_restart,
                 elections::the_namesrv_with_the_leading_controller_restarts_last,
                 elections::controllers_leave_the_namesrvs_when_their_data_was_moved_and_not_before,
                 claims::ending_the_agents_leaves_no_jvm_and_no_abort_file,

@@ -46,7 +46,7 @@ pub(super) fn own(info: RuntimeInfo) -> Fact<Runtime> {
         pull_wait: time(info.pull_pool.head_wait_ms),
         timer_behind: timer_behind(info, clock::now()),
         delay_queues: info.raw.iter().filter_map(|(key, value)| delay_queue(key, value)).collect(),
-        dispatch: unsigned(info.dispatch_behind_bytes).map(|bytes| DispatchLag { bytes, has_stalled: false }),
+        dispatch: unsigned(info.dispatch_behind_bytes).map(|bytes| DispatchLag { bytes, ..DispatchLag::default() }),
         earliest_message: unsigned(info.earliest_message_timestamp_ms).map(Timestamp),
         figures: figures::read(&info.raw),
     })

@@ -85,11 +85,11 @@ pub(super) fn judge_broker(
         // An old master writes until it stops. The agent must not kill it as a slave that is ahead.
         findings.reasons.retain(|it| !finding::SLAVE_AHEAD.is(it));
     }
+    if let Some(lag) = runtime.dispatch.filter(|it| it.has_stalled && (report.role == Role::Master || it.has_grown)) {
+        let size = Size(lag.bytes);
+        findings.warnings.push(finding::DISPATCH_STALLED.with(&[("size", &size), ("instance", &report.instance)]));
+    }
     if report.role == Role::Master {
-        if let Some(lag) = runtime.dispatch.filter(|it| it.has_stalled) {
-            let size = Size(lag.bytes);
-            findings.warnings.push(finding::DISPATCH_STALLED.with(&[("size", &size), ("instance", &report.instance)]));
-        }
         pressure::judge_timer(runtime, findings);
         delays::judge_delays(&report.instance, facts, findings);
     }

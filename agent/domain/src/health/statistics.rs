@@ -83,7 +83,7 @@ mod tests {
             Runtime { delay_queues: waiting(1), ..calm.clone() },
             Runtime { send_wait: Some(second), ..calm.clone() },
             Runtime { timer_behind: Some(9 * second), ..calm.clone() },
-            Runtime { dispatch: Some(DispatchLag { bytes: 1, has_stalled: false }), ..calm },
+            Runtime { dispatch: Some(DispatchLag { bytes: 1, ..DispatchLag::default() }), ..calm },
         ];
         assert_eq!(others.map(|it| is_calm(&it, &config)), [false; 4]);
     }

@@ -81,8 +81,8 @@ meanings! {
         "From 85 % on RocketMQ deletes messages before they expire. At 90 % it accepts no more." => "超过 85% 时 RocketMQ 会提前删除未过期的消息，到 90% 就不再接收。",
         "Free space outside the store, enlarge the disk, or lower fileReservedTime in [broker.config]." => "在存储之外腾出空间，扩大磁盘，或在 [broker.config] 中减小 fileReservedTime。";
     "dispatch-stalled":
-        "A master has added no message to its queues for a minute. A full disk can cause that." => "主节点已有一分钟没有把消息加入队列。磁盘写满可能导致这种情况。",
-        "It acknowledges sends, but consumers get nothing new from it." => "它仍然确认发送，但消费者收不到它的新消息。",
+        "A broker has added no message to its queues for a minute. A full disk can cause that, or a message that a slave cannot read." => "broker 已有一分钟没有把消息加入队列。磁盘写满，或者从节点遇到无法读取的消息，都可能导致这种情况。",
+        "A master still acknowledges sends, and a slave still counts as a copy. But consumers get nothing new from it." => "主节点仍然确认发送，从节点仍然算作一个副本。但消费者收不到它的新消息。",
         "Restart it. It then builds its queues from the log." => "重启它。它随后会根据日志建立队列。";
     "diverged":
         "The commit logs of a master and its slave contain different messages at the same offset." => "主节点和从节点的 commit log 在两者的末尾之前就不同。",
