@@ -180,7 +180,8 @@ pub fn a_copy_of_a_slaves_store_has_its_messages(lab: &mut Lab) {
 pub fn a_planned_power_cut_loses_no_message(lab: &mut Lab) {
     let mut page = Page::read("docs/operate/power-cut.md");
     let [stop, status, smoke, start] = ["cluster stop", "status", "smoke", "cluster start"].map(|it| page.next(it));
-    assert!(mqadmin(lab, 1, "sendMessage -t Orders -p before-the-cut").contains("SEND_OK"));
+    let screen = mqadmin(lab, 1, "sendMessage -t Orders -p before-the-cut");
+    assert!(screen.contains("SEND_OK"), "{screen}");
     ok(&lab.vms[0], &stop);
     lab.vms.iter_mut().for_each(Vm::shut_down);
     lab.vms.iter_mut().for_each(Vm::boot);
