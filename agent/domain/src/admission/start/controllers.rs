@@ -195,11 +195,12 @@ impl Attempt<'_> {
                 } else {
                     self.follow(peer, &own, &other, None)?
                 };
-                // An empty log needs no epoch, and with one it would ask for offsets that the master may have deleted.
-                if !matches!(grounds, Grounds::Resynced { .. }) || self.notes()?.has_epochs {
+                // An empty log needs no epoch, and with one it would ask for offsets that the master may have deleted. A log
+                // that a resync has begun does: without any, its store looks like one of another mode.
+                let log = self.log()?;
+                if !matches!(grounds, Grounds::Resynced { .. }) || !log.is_empty() || self.notes()?.has_epochs {
                     // Its log is a part of the master's now, whatever its own epochs said.
-                    let end = self.log()?.end;
-                    epochs.truncate(epochs.partition_point(|it| it.start_offset <= end).max(1));
+                    epochs.truncate(epochs.partition_point(|it| it.start_offset <= log.end).max(1));
                     self.perform(Repair::Epochs(epochs))?;
                 }
                 grounds
