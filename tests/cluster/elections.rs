@@ -243,7 +243,7 @@ pub fn a_tail_that_a_slave_finds_again_does_not_shift_its_copy(lab: &mut Lab) {
 }
 
 /// A member that starts before any master has nobody to ask. Here the tail comes after the question, while the JVM starts.
-pub fn a_slave_that_fills_no_queues_says_so_and_heals_at_its_restart(lab: &mut Lab) {
+pub fn a_slave_that_fills_no_queues_says_so_and_is_resynced(lab: &mut Lab) {
     let tail = Tail::of_stopped_slave(lab, "Unasked");
     let mut start = lab.agent(tail.slave).command(&["start", GROUP]).spawn().unwrap();
     println!("  its JVM starts as pid {}", lab.pid(tail.slave, GROUP));
@@ -253,7 +253,17 @@ pub fn a_slave_that_fills_no_queues_says_so_and_heals_at_its_restart(lab: &mut L
     println!("  {}", lab.until_reason(tail.slave, GROUP, "dispatch-stalled"));
     let acknowledged = sender.stop();
     assert_eq!(tail.count(lab, tail.slave), Some(2), "its queue ends with the tail");
-    assert!(run(lab, tail.slave, &["restart", GROUP, "--wait"]).0);
+    let resync = |lab: &Lab| run(lab, tail.slave, &["store", "resync", GROUP, "--yes", "--accept-loss"]);
+    assert!(matches!(resync(lab), (false, words) if words.contains("agent secret new")));
+    lab.share_secret();
+    for host in HOSTS {
+        lab.agent(host).kill_9();
+        lab.agent(host).start();
+    }
+    until(LONG, "config sync has begun", || {
+        HOSTS.iter().all(|host| lab.report(host).is_ok_and(|it| it.config.generation.is_some()))
+    });
+    assert!(resync(lab).0);
     tail.until_it_is_gone(lab);
     assert!(lab.instance(tail.slave, GROUP).unwrap().warnings.iter().all(|it| it.id != "dispatch-stalled"));
     lab.receive_all(tail.topic, "GU", &acknowledged);

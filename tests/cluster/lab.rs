@@ -190,13 +190,33 @@ impl Lab {
         Self { cluster: RunningCluster::new(version, dir, http, namesrvs), agents, number }
     }
 
-    /// Adds config sync: each host gets its own cluster file, and all get the same secret.
-    pub fn with_secret(self) -> Self {
-        let (mut text, number) = (fs::read_to_string(self.cluster_file()).unwrap(), self.number);
+    /// Returns the cluster file with a port for config sync on each host.
+    fn file_with_sync_ports(&self) -> String {
+        let mut text = fs::read_to_string(self.cluster_file()).unwrap();
         for (index, agent) in self.agents.iter().enumerate() {
-            let (folder, sync) = (agent.config.parent().unwrap(), ports(number, index as u16)["sync"]);
             let host = format!("name = \"{}\"\n", agent.host);
-            text = text.replace(&host, &format!("{host}sync_port = {sync}\n"));
+            let port = format!("sync_port = {}\n", ports(self.number, index as u16)["sync"]);
+            text = text.replace(&port, "").replace(&host, &format!("{host}{port}"));
+        }
+        text
+    }
+
+    /// Prepares for a secret that comes while the agents run. Until its first document, config sync uses the earlier ports.
+    pub fn with_sync_ports(self) -> Self {
+        fs::write(self.cluster_file(), self.file_with_sync_ports()).unwrap();
+        self
+    }
+
+    pub fn with_secret(self) -> Self {
+        self.share_secret();
+        self
+    }
+
+    /// Adds config sync: each host gets its own cluster file, and all get the same secret.
+    pub fn share_secret(&self) {
+        let text = self.file_with_sync_ports();
+        for agent in &self.agents {
+            let folder = agent.config.parent().unwrap();
             files::write_file(
                 &folder.join("cluster.secret"),
                 b"7692c3ad3540bb803c020b3aee66cd8887123234ea0c6e7143c0add73ff431ed",
@@ -215,7 +235,6 @@ impl Lab {
         for agent in &self.agents {
             fs::write(agent.config.with_file_name("cluster.toml"), &text).unwrap();
         }
-        self
     }
 
     pub fn cluster_file(&self) -> PathBuf {

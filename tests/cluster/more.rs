@@ -268,15 +268,15 @@ pub fn more() -> Vec<Suite<Lab>> {
         },
         Suite {
             name: "embedded",
-            lab: || Lab::new(18, "5.5.0", "controller", 3, elections::CONTROLLERS),
+            lab: || Lab::new(18, "5.5.0", "controller", 3, elections::CONTROLLERS).with_sync_ports(),
             claims: claims![Lab:
                 elections::one_file_brings_up_a_group_that_elects_its_master,
                 elections::controllers_move_into_the_namesrvs_and_lose_no_message,
                 elections::losing_the_masters_host_elects_another_and_loses_no_message,
                 elections::a_tail_that_a_slave_finds_again_does_not_shift_its_copy,
-                elections::a_slave_that_fills_no_queues_says_so_and_heals_at_its_restart,
                 elections::the_namesrv_with_the_leading_controller_restarts_last,
                 elections::controllers_leave_the_namesrvs_when_their_data_was_moved_and_not_before,
+                elections::a_slave_that_fills_no_queues_says_so_and_is_resynced,
                 claims::ending_the_agents_leaves_no_jvm_and_no_abort_file,
             ],
         },

@@ -86,8 +86,9 @@ pub(super) fn judge_broker(
         findings.reasons.retain(|it| !finding::SLAVE_AHEAD.is(it));
     }
     if let Some(lag) = runtime.dispatch.filter(|it| it.has_stalled && (report.role == Role::Master || it.has_grown)) {
-        let size = Size(lag.bytes);
-        findings.warnings.push(finding::DISPATCH_STALLED.with(&[("size", &size), ("instance", &report.instance)]));
+        let finding =
+            if report.role == Role::Master { finding::DISPATCH_STALLED } else { finding::SLAVE_FILLS_NO_QUEUES };
+        findings.warnings.push(finding.with(&[("size", &Size(lag.bytes)), ("instance", &report.instance)]));
     }
     if report.role == Role::Master {
         pressure::judge_timer(runtime, findings);

@@ -83,7 +83,7 @@ meanings! {
     "dispatch-stalled":
         "A broker has added no message to its queues for a minute. A full disk can cause that, or a message that a slave cannot read." => "broker 已有一分钟没有把消息加入队列。磁盘写满，或者从节点遇到无法读取的消息，都可能导致这种情况。",
         "A master still acknowledges sends, and a slave still counts as a copy. But consumers get nothing new from it." => "主节点仍然确认发送，从节点仍然算作一个副本。但消费者收不到它的新消息。",
-        "Restart it. It then builds its queues from the log." => "重启它。它随后会根据日志建立队列。";
+        "After a full disk, make room and restart it. Otherwise restart a master, and resync a slave: `rocketmq-agent store resync INSTANCE`." => "如果磁盘曾写满，请腾出空间并重启它。否则，主节点请重启，从节点请重新同步：`rocketmq-agent store resync INSTANCE`。";
     "diverged":
         "The commit logs of a master and its slave contain different messages at the same offset." => "主节点和从节点的 commit log 在两者的末尾之前就不同。",
         "Each has messages that the other lacks, although RocketMQ may call them in sync. Neither is ready." => "各自都有对方没有的消息，尽管 RocketMQ 可能说它们同步；两者都不就绪。",

@@ -287,6 +287,11 @@ findings! {
         "make sure that its disk has room, then run `rocketmq-agent restart {instance}` on its host"
         => "它不再把消息加入队列，所以消费者收不到日志最后的 {size}",
         "确认它的磁盘有空间，然后在它的主机上运行 `rocketmq-agent restart {instance}`";
+    SLAVE_FILLS_NO_QUEUES: "dispatch-stalled" [PartialOutage, Alarm],
+        "it copies its master's log, but has added the last {size} to no queue, so consumers cannot read that from it",
+        "on its host, run `rocketmq-agent store resync {instance}`. If its disk was full, make room and restart it instead"
+        => "它在复制主节点的日志，但最后的 {size} 没有加入任何队列，所以消费者无法从它读到这些消息",
+        "在它的主机上运行 `rocketmq-agent store resync {instance}`。如果它的磁盘曾写满，请改为腾出空间并重启它";
     DELAYS_STALLED: "delays-stalled" [PartialOutage, Alarm],
         "it has stopped delivering the messages of delay level {level}; waiting: {count}",
         "run `rocketmq-agent restart {instance}` on its host. If it stops again, raise heap and direct_memory in cluster.toml"
