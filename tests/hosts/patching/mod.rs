@@ -57,9 +57,10 @@ pub fn suites() -> Vec<Suite<Lab>> {
             lab: || Lab::with_defaults("5.5.0", "controller", &["vm1", "vm2", "vm3"]).of_chosen_release(),
             claims: claims![Lab:
                 failover::init_sets_up_two_hosts_and_a_witness,
-                reboots::hosts_that_reboot_in_turn_fail_no_send,
                 witness::the_last_master_stays_readable_while_both_other_hosts_are_off,
                 witness::a_master_with_a_full_disk_hands_over,
+                // After its transactions, each master of 5.5.0 keeps a core busy (`broker-spins`).
+                reboots::hosts_that_reboot_in_turn_fail_no_send,
                 bring_up::stopping_the_hosts_leaves_no_abort_file,
             ],
         },
