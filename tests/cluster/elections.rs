@@ -240,6 +240,7 @@ pub fn a_tail_that_a_slave_finds_again_does_not_shift_its_copy(lab: &mut Lab) {
     tail.write(lab);
     assert!(run(lab, tail.slave, &["start", GROUP]).0);
     tail.until_it_is_gone(lab);
+    assert_eq!(tail.count(lab, tail.slave), Some(4));
 }
 
 /// A member that starts before any master has nobody to ask. Here the tail comes after the question, while the JVM starts.
